@@ -48,17 +48,7 @@ public final class OtlpTraces implements RequestTraces {
 
     /** Getter for the only field that a request has, its trace context. */
     private static final TextMapGetter<String> FIELD =
-            new TextMapGetter<>() {
-                @Override
-                public Iterable<String> keys(String traceparent) {
-                    return List.of("traceparent");
-                }
-
-                @Override
-                public String get(String traceparent, String key) {
-                    return key.equals("traceparent") ? traceparent : null;
-                }
-            };
+            (traceparent, key) -> key.equals("traceparent") ? traceparent : null;
 
     private static final W3CTraceContextPropagator PARENT = W3CTraceContextPropagator.getInstance();
     private static final Clock CLOCK = Clock.getDefault();

@@ -162,10 +162,12 @@ public final class ConsumeCommand implements Callable<Integer> {
         GroupConsumerSettings settings =
                 GroupConsumerSettings.defaults().withAutoCommit(false).withStart(start());
         try (GroupConsumer consumer = client.newGroupConsumer(group, List.of(topic), settings);
-                Interruption interruption = Interruption.listen(streams, consumer::wakeup);
-                WaitNotice notice = WaitNotice.start(streams.err(), consumer::lastFailure)) {
-            new GroupConsumption(consumer, recordFormat, maxRecords)
-                    .run(streams.out(), interruption::asked);
+                Interruption interruption = Interruption.listen(streams, consumer::wakeup)) {
+            WaitNotice notice = WaitNotice.start(streams.err(), consumer::lastFailure);
+            try (notice) {
+                new GroupConsumption(consumer, recordFormat, maxRecords)
+                        .run(streams.out(), interruption::asked);
+            }
         }
     }
 

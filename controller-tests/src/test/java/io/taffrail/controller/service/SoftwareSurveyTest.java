@@ -19,6 +19,7 @@ import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +55,8 @@ class SoftwareSurveyTest {
                         .setApiAddress("c:2")
                         .build();
         Server server =
-                NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+                NettyServerBuilder.forAddress(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                         .addService(
                                 new QuorumServiceGrpc.QuorumServiceImplBase() {
                                     @Override
