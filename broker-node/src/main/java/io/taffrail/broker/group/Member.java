@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import io.taffrail.model.TopicId;
+import java.util.Collection;
+import org.pcollections.HashTreePMap;
+import org.pcollections.PMap;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
@@ -11,6 +15,8 @@ import org.pcollections.TreePMap;
  * @param deadlineMs time at which the member is removed unless it sends a message before
  * @param heartbeatMs time of the next heartbeat to it
  * @param revoked partitions that it was asked to release, and when it loses them
+ * @param topicNames names of the topics that it was given, because the metadata forgets deleted
+ *     ones
  */
 public record Member(
         String id,
@@ -19,7 +25,8 @@ public record Member(
         long stream,
         long deadlineMs,
         long heartbeatMs,
-        PSortedMap<PartitionId, Long> revoked) {
+        PSortedMap<PartitionId, Long> revoked,
+        PMap<TopicId, String> topicNames) {
     /** State of the connection to the member's process. */
     public enum Presence {
         /** The member has an open stream. */
@@ -37,7 +44,15 @@ public record Member(
     public static final String GENERATED = "~";
 
     static Member missing(String id, Terms terms, long deadlineMs) {
-        return new Member(id, terms, Presence.MISSING, -1, deadlineMs, 0, TreePMap.empty());
+        return new Member(
+                id,
+                terms,
+                Presence.MISSING,
+                -1,
+                deadlineMs,
+                0,
+                TreePMap.empty(),
+                HashTreePMap.empty());
     }
 
     public boolean connected() {
@@ -45,18 +60,38 @@ public record Member(
     }
 
     Member heard(long removedMs) {
-        return new Member(id, terms, presence, stream, removedMs, heartbeatMs, revoked);
+        return new Member(id, terms, presence, stream, removedMs, heartbeatMs, revoked, topicNames);
     }
 
     Member away(Presence how, long removedMs) {
-        return new Member(id, terms, how, -1, removedMs, 0, revoked);
+        return new Member(id, terms, how, -1, removedMs, 0, revoked, topicNames);
     }
 
     Member nextHeartbeat(long timeMs) {
-        return new Member(id, terms, presence, stream, deadlineMs, timeMs, revoked);
+        return new Member(id, terms, presence, stream, deadlineMs, timeMs, revoked, topicNames);
     }
 
     Member withRevoked(PSortedMap<PartitionId, Long> changed) {
-        return new Member(id, terms, presence, stream, deadlineMs, heartbeatMs, changed);
+        return new Member(
+                id, terms, presence, stream, deadlineMs, heartbeatMs, changed, topicNames);
+    }
+
+    /** Returns the member after it has received these partitions. */
+    Member given(Collection<Progress> partitions) {
+        PMap<TopicId, String> names = topicNames;
+        for (Progress each : partitions) {
+            names = names.plus(each.partition().topicId(), each.topic());
+        }
+        return new Member(id, terms, presence, stream, deadlineMs, heartbeatMs, revoked, names);
+    }
+
+    /** Returns a partition with the name by which the member knows its topic. */
+    Progress named(Progress progress) {
+        return new Progress(
+                topicNames.getOrDefault(progress.partition().topicId(), progress.topic()),
+                progress.partition(),
+                progress.grant(),
+                progress.position(),
+                progress.metadata());
     }
 }

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.pcollections.HashTreePMap;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
@@ -70,23 +71,27 @@ final class Memberships {
     }
 
     private static LogFailure exists(Draft draft, Member member) {
+        String address = member.terms().address(); // a new coordinator does not know it
         long waitMs =
                 member.presence() == Presence.MISSING
                         ? Math.max(0, member.deadlineMs() - draft.now().ms())
                         : draft.timeouts().sessionMs();
         return LogFailure.of(
                         LogError.MEMBER_EXISTS,
-                        "another process is or was just running as member %s, at %s"
-                                .formatted(member.id(), member.terms().address()))
-                .with("address", member.terms().address())
+                        "another process is or was just running as member "
+                                + member.id()
+                                + (address.isEmpty() ? "" : ", at " + address))
+                .with("address", address)
                 .retryAfter(Duration.ofMillis(waitMs));
     }
 
+    /**
+     * Returns a failure after which clients retry, because the other stream may be an abandoned one
+     * whose first message was delayed.
+     */
     private static LogFailure replaced(Member member) {
         return LogFailure.of(
-                        LogError.MEMBER_EXISTS,
-                        "member %s has opened another stream".formatted(member.id()))
-                .with("address", member.terms().address());
+                LogError.RECONNECT, "member %s has opened another stream".formatted(member.id()));
     }
 
     /**
@@ -122,13 +127,15 @@ final class Memberships {
                 draft.roster(groupId)
                         .with(
                                 new Member(
-                                        memberId,
-                                        event.terms(),
-                                        Presence.CONNECTED,
-                                        event.stream(),
-                                        nowMs + draft.timeouts().sessionMs(),
-                                        nowMs + draft.timeouts().heartbeatMs(),
-                                        revoked))
+                                                memberId,
+                                                event.terms(),
+                                                Presence.CONNECTED,
+                                                event.stream(),
+                                                nowMs + draft.timeouts().sessionMs(),
+                                                nowMs + draft.timeouts().heartbeatMs(),
+                                                revoked,
+                                                HashTreePMap.empty())
+                                        .given(kept.values()))
                         .toShare(freed ? Share.NOW : Share.SOON));
         draft.seat(event.stream(), new Seat(groupId, memberId));
         draft.send(

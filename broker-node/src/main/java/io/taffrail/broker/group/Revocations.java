@@ -21,7 +21,11 @@ final class Revocations {
         if (member.connected()) {
             draft.send(
                     new Message.Changed(
-                            member.stream(), Optional.empty(), partitions, List.of(), List.of()));
+                            member.stream(),
+                            Optional.empty(),
+                            partitions.stream().map(member::named).toList(),
+                            List.of(),
+                            List.of()));
         }
     }
 

@@ -116,7 +116,9 @@ final class Sharing {
                             partition.partition(),
                             draft.now().ms() + member.terms().releaseTimeoutMs());
         }
-        draft.put(groupId, draft.roster(groupId).with(member.withRevoked(revocations)));
+        draft.put(
+                groupId,
+                draft.roster(groupId).with(member.withRevoked(revocations).given(granted)));
         draft.send(
                 new Message.Changed(
                         member.stream(), Optional.empty(), List.of(), toRelease, granted));

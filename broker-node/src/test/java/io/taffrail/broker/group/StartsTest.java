@@ -155,4 +155,15 @@ class StartsTest {
         group.pass(1_000);
         assertThat(m.revoked).hasSize(1);
     }
+
+    @Test
+    void aMemberLosesADeletedTopicUnderItsName() {
+        group.topic("orders", 1);
+        group.join("~m", "orders");
+        group.decide(new Event.MetadataChanged(MetadataImage.EMPTY, false));
+        group.decide(new Event.MetadataChanged(MetadataImage.EMPTY, true));
+        assertThat(((Message.Changed) group.last.messages().get(0)).lost())
+                .extracting(Progress::topic)
+                .containsExactly("orders");
+    }
 }
