@@ -2,14 +2,15 @@
 package io.taffrail.broker.consume;
 
 import com.google.rpc.Status;
-import io.grpc.Grpc;
 import io.grpc.ServerCall;
 import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.AssignmentChanges;
 import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Joined;
+import io.taffrail.broker.coordinator.GroupAccess;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamHandler;
@@ -19,7 +20,6 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +30,9 @@ import org.slf4j.LoggerFactory;
 final class ConsumeStream
         implements StreamHandler<ConsumeRequest>, GroupMember.Owner, Deliveries.Gate {
     private static final Logger LOG = LoggerFactory.getLogger(ConsumeStream.class);
-    private static final Duration HEARTBEAT = Duration.ofSeconds(5);
+
+    /** Half of the longest silence, so that a client gets four responses in a session timeout. */
+    private static final Duration HEARTBEAT = Duration.ofMillis(1_250);
 
     private final ConsumeEnvironment environment;
     private final ServerStream<ConsumeRequest, StreamResponse> stream;
@@ -54,11 +56,8 @@ final class ConsumeStream
             ConsumeEnvironment environment, ServerCall<ConsumeRequest, StreamResponse> call) {
         ServerStream<ConsumeRequest, StreamResponse> stream =
                 new ServerStream<>(call, environment.fallback(), environment.timer());
-        String address =
-                Optional.ofNullable(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
-                        .map(Object::toString)
-                        .orElse("");
-        return stream.serve(new ConsumeStream(environment, stream, address));
+
+        return stream.serve(new ConsumeStream(environment, stream, GroupAccess.address(call)));
     }
 
     // Requests
@@ -136,6 +135,12 @@ final class ConsumeStream
     @Override
     public void onLost(GrantedPosition partition) {
         deliveries.forget(partition.partition());
+        send(
+                ConsumeResponse.newBuilder()
+                        .setChanges(
+                                AssignmentChanges.newBuilder()
+                                        .addLost(GroupPositionTranslator.toProto(partition)))
+                        .build());
     }
 
     @Override

@@ -30,6 +30,8 @@ import java.util.concurrent.TimeUnit;
  * stream's thread.
  */
 final class Deliveries implements FetchSlots.Receiver {
+    private static final Duration READ_AGAIN = Duration.ofSeconds(1);
+
     /** Membership for which the records are read. */
     interface Gate {
         /** Returns whether the member may get records at present. */
@@ -107,9 +109,13 @@ final class Deliveries implements FetchSlots.Receiver {
     void stop(TopicPartition partition) {
         Reading reading = readings.remove(partition);
         if (reading != null) {
-            bySlot.remove(reading.slot);
-            slots.close(reading.slot);
+            closeSlot(reading);
         }
+    }
+
+    private void closeSlot(Reading reading) {
+        bySlot.remove(reading.slot);
+        slots.close(reading.slot);
         rest = rest.filter(records -> records.reading() != reading);
     }
 
@@ -175,11 +181,10 @@ final class Deliveries implements FetchSlots.Receiver {
             sendRest();
             return;
         }
-        if (!gate.deliver(next)) {
+        if (!advance(reading, next)) {
             response.close();
             return;
         }
-        reading.next = next;
         uncommitted.delivered(next, found.getCostBytes(), found.getCostRecords());
         slots.send(
                 response.withHeader(
@@ -187,6 +192,21 @@ final class Deliveries implements FetchSlots.Receiver {
                                 .addAllRecords(found.getRecordsList())
                                 .addAllBatches(found.getBatchesList())
                                 .build()));
+    }
+
+    /**
+     * Counts the records before a position as delivered. Returns false if the session has timed out
+     * since they were read. They are then read again later, because the member may keep the
+     * partition.
+     */
+    private boolean advance(Reading reading, GrantedPosition next) {
+        if (gate.deliver(next)) {
+            reading.next = next;
+            return true;
+        }
+        closeSlot(reading);
+        after(READ_AGAIN, () -> reopen(reading));
+        return false;
     }
 
     private static ConsumeResponse.Builder delivered(GrantedPosition next, long highWatermark) {
@@ -211,11 +231,9 @@ final class Deliveries implements FetchSlots.Receiver {
                                         from.next(),
                                         from.highWatermark(),
                                         from.records().subList(count, from.records().size())));
-        if (!gate.deliver(next)) {
-            rest = Optional.empty();
+        if (!advance(from.reading(), next)) {
             return;
         }
-        from.reading().next = next;
         long bytes = sent.stream().mapToLong(ConsumedRecord::getSerializedSize).sum();
         uncommitted.delivered(next, bytes, count);
         send(delivered(next, from.highWatermark()).addAllRecords(sent).build());
@@ -231,13 +249,14 @@ final class Deliveries implements FetchSlots.Receiver {
         if (reading == null) {
             return; // the partition was lost or revoked
         }
+        closeSlot(reading); // the next slot reads records again that wait for the client
         Optional<LogFailure> failure = StatusTranslator.fromStatus(last.getClosed());
         Optional<LogPosition> nearest =
                 failure.flatMap(why -> Gaps.nearest(reading.next.position(), why));
         if (nearest.isPresent()) {
             skip(reading, nearest.get(), last.getHighWatermark());
         } else if (isPassing(last.getClosed(), failure)) {
-            Duration delay = failure.flatMap(LogFailure::retryDelay).orElse(Duration.ofSeconds(1));
+            Duration delay = failure.flatMap(LogFailure::retryDelay).orElse(READ_AGAIN);
             after(delay, () -> reopen(reading));
         } else {
             gate.fail(last.getClosed());
@@ -258,10 +277,9 @@ final class Deliveries implements FetchSlots.Receiver {
     private void skip(Reading reading, LogPosition to, long highWatermark) {
         long expected = reading.next.position().offset();
         GrantedPosition next = reading.next.at(to);
-        if (!gate.deliver(next)) {
+        if (!advance(reading, next)) {
             return;
         }
-        reading.next = next;
         send(delivered(next, highWatermark).setExpectedOffset(expected).build());
         open(reading);
     }

@@ -159,8 +159,7 @@ final class GroupMember implements GroupAccess.Listener {
             List<GrantedPosition> assigned =
                     GroupPositionTranslator.toModel(
                             "assigned", response.getChanges().getAssignedList());
-            state.changed(lost, revoked, assigned);
-            owner.onChanged(response, lost, revoked, assigned);
+            owner.onChanged(response, state.changed(lost, revoked, assigned), revoked, assigned);
         } catch (RefusedException e) {
             throw new IllegalStateException("the coordinator sent an invalid message", e);
         }
@@ -190,6 +189,7 @@ final class GroupMember implements GroupAccess.Listener {
     /** Stores positions that the client has processed. Does not confirm them. */
     void processed(List<GrantedPosition> positions) {
         positions.forEach(state::processed);
+        release();
         commit();
     }
 
@@ -199,7 +199,6 @@ final class GroupMember implements GroupAccess.Listener {
         }
         List<GrantedPosition> positions = state.uncommitted();
         if (positions.isEmpty()) {
-            release();
             return;
         }
         committing = true;
@@ -245,8 +244,9 @@ final class GroupMember implements GroupAccess.Listener {
                 state.committed(position);
             } else {
                 LOG.debug("{} was not committed: {}", position, response.getResults(i));
-                state.lost(position);
-                owner.onLost(position);
+                if (state.lost(position)) { // else the member may have a newer grant by now
+                    owner.onLost(position);
+                }
             }
         }
         commit(); // what the client has processed meanwhile

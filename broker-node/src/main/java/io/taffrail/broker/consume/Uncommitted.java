@@ -12,7 +12,7 @@ import java.util.Optional;
 /** Records that a client got and did not commit. Decides whether it may get more. */
 final class Uncommitted {
     /** Response of one partition: records before {@code end}, and after those of the last one. */
-    private record Delivered(long end, long bytes, long records) {}
+    private record Delivered(long grant, long end, long bytes, long records) {}
 
     private final long maxBytes;
     private final long maxRecords;
@@ -37,7 +37,7 @@ final class Uncommitted {
     void delivered(GrantedPosition next, long costBytes, long costRecords) {
         delivered
                 .computeIfAbsent(next.partition(), none -> new ArrayDeque<>())
-                .add(new Delivered(next.position().offset(), costBytes, costRecords));
+                .add(new Delivered(next.grant(), next.position().offset(), costBytes, costRecords));
         bytes += costBytes;
         records += costRecords;
     }
@@ -48,6 +48,9 @@ final class Uncommitted {
      */
     void committed(GrantedPosition to) {
         Deque<Delivered> responses = delivered.getOrDefault(to.partition(), new ArrayDeque<>());
+        if (!responses.isEmpty() && responses.peek().grant() != to.grant()) {
+            return; // a late commit from before a reset
+        }
         long offset = to.position().offset();
         while (!responses.isEmpty() && responses.peek().end() <= offset) {
             remove(responses.remove());
@@ -57,7 +60,11 @@ final class Uncommitted {
         if (partial.isPresent() && left < partial.get().records()) {
             Delivered before = responses.remove();
             Delivered after =
-                    new Delivered(before.end(), before.bytes() * left / before.records(), left);
+                    new Delivered(
+                            before.grant(),
+                            before.end(),
+                            before.bytes() * left / before.records(),
+                            left);
             remove(before);
             responses.addFirst(after);
             bytes += after.bytes();

@@ -2,10 +2,14 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
+import io.grpc.Grpc;
+import io.grpc.ServerCall;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -71,5 +75,13 @@ public interface GroupAccess {
          * The member is then missing: its partitions stay reserved for the session timeout (G4).
          */
         void abandon();
+    }
+
+    /** Returns the address of the client as {@code host:port}, or an empty text. */
+    static String address(ServerCall<?, ?> call) {
+        SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+        return client instanceof InetSocketAddress inet
+                ? inet.getAddress().getHostAddress() + ":" + inet.getPort()
+                : "";
     }
 }

@@ -70,7 +70,7 @@ final class GroupMethods {
                 (call, headers) -> {
                     ServerStream<JoinRequest, JoinResponse> stream =
                             new ServerStream<>(call, fallback, timer);
-                    return stream.serve(new JoinStream(router, stream, JoinStream.address(call)));
+                    return stream.serve(new JoinStream(router, stream, GroupAccess.address(call)));
                 });
     }
 

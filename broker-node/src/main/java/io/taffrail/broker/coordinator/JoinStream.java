@@ -2,8 +2,6 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
-import io.grpc.Grpc;
-import io.grpc.ServerCall;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
@@ -13,8 +11,6 @@ import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamHandler;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,14 +32,6 @@ final class JoinStream implements StreamHandler<JoinRequest>, GroupAccess.Listen
         this.groups = groups;
         this.stream = stream;
         this.address = address;
-    }
-
-    /** Returns the address of the client as {@code host:port}, or an empty text. */
-    static String address(ServerCall<?, ?> call) {
-        SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        return client instanceof InetSocketAddress inet
-                ? inet.getAddress().getHostAddress() + ":" + inet.getPort()
-                : "";
     }
 
     @Override

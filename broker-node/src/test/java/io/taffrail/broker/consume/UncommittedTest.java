@@ -59,4 +59,11 @@ class UncommittedTest {
         uncommitted.forget(A);
         assertThat(uncommitted.recordsLeft()).isEqualTo(5);
     }
+
+    @Test
+    void aCommitUnderAnOlderGrantDoesNotCount() {
+        uncommitted.delivered(new GrantedPosition(A, 2, at(A, 5).position()), 500, 5);
+        uncommitted.committed(at(A, 100));
+        assertThat(uncommitted.recordsLeft()).isEqualTo(5);
+    }
 }
