@@ -216,7 +216,8 @@ final class GroupCoordinators {
                 progress.close();
                 place.coordinator()
                         .completeExceptionally(StatusTranslator.toException(leader.ended().get()));
-            } else if (!reading && leader.highWatermark().isPresent()) {
+            } else if (!reading && leader.highWatermark().orElse(-1) >= leader.logEndOffset()) {
+                // After a failure in this epoch, the last records may not be committed at first.
                 reading = true;
                 long endOffset = leader.logEndOffset(); // only a coordinator appends
                 environment.readers().execute(() -> read(endOffset));
