@@ -16,7 +16,6 @@ import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.Partitioner;
-import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicSetting;
 import java.time.Duration;
@@ -111,15 +110,15 @@ final class GroupTopic {
                         .build();
         return controller
                 .administer(AdministerRequest.newBuilder().setCreateTopic(request).build(), AT_MOST)
-                .handle(
-                        (created, thrown) ->
-                                thrown == null || existsAlready(thrown)
-                                        ? cluster.await(
-                                                        image -> image.topic(NAME).isPresent(),
-                                                        AT_MOST)
-                                                .<Void>thenApply(image -> null)
-                                        : CompletableFuture.<Void>failedFuture(thrown))
-                .thenCompose(done -> done);
+                .thenAccept(created -> {})
+                .exceptionallyCompose(
+                        thrown ->
+                                existsAlready(thrown)
+                                        ? CompletableFuture.completedFuture(null)
+                                        : CompletableFuture.failedFuture(thrown))
+                .thenCompose(
+                        created -> cluster.await(image -> image.topic(NAME).isPresent(), AT_MOST))
+                .thenAccept(image -> {});
     }
 
     private static boolean existsAlready(Throwable thrown) {
@@ -181,9 +180,15 @@ final class GroupTopic {
                 .thenAccept(done -> {});
     }
 
-    /** Returns the number of replicas that the brokers which are alive can hold, at most three. */
+    /**
+     * Returns the number of replicas that the brokers which are alive can hold, at most three.
+     * Those that are being decommissioned do not count, so that an operator can shrink the cluster.
+     */
     private int replicas() {
-        long alive = cluster.image().brokers().stream().filter(BrokerEntry::active).count();
+        long alive =
+                cluster.image().brokers().stream()
+                        .filter(broker -> broker.active() && !broker.decommissioning())
+                        .count();
         return (int) Math.max(1, Math.min(REPLICAS, alive));
     }
 }
