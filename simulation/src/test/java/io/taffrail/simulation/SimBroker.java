@@ -39,15 +39,22 @@ public final class SimBroker extends SimNode {
     private SimulatedDisk disk;
     private final PlantedBug bug;
     private final SimInvariants invariants;
+    private final Optional<SimGroup> group;
     private final SimMachine machine;
     private final NodeConfig config;
     private Optional<Broker> broker = Optional.empty();
     private boolean ready;
 
     SimBroker(
-            SimWorld world, int id, String controllers, PlantedBug bug, SimInvariants invariants) {
+            SimWorld world,
+            int id,
+            String controllers,
+            PlantedBug bug,
+            SimInvariants invariants,
+            Optional<SimGroup> group) {
         super(world, id);
         this.bug = bug;
+        this.group = group;
         this.invariants = invariants;
         this.disk = newDisk();
         this.machine = new SimMachine(world, bug);
@@ -133,7 +140,8 @@ public final class SimBroker extends SimNode {
                         () -> ServingPath.COPIED,
                         invariants.observed(bug.rules(), this),
                         bug.images(),
-                        CoordinatorRules.PROTOCOL);
+                        group.map(present -> present.rules(this))
+                                .orElse(CoordinatorRules.PROTOCOL));
         Broker made =
                 new Broker(
                         config,

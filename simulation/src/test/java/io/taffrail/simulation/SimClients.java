@@ -36,7 +36,12 @@ public final class SimClients {
     }
 
     SimDoor door() {
-        return new SimDoor(world, brokers, world.network().channelsOf(host, process));
+        return door(process);
+    }
+
+    /** Returns a connection for another process on the machine of the clients. */
+    SimDoor door(SimulatedProcess owner) {
+        return new SimDoor(world, brokers, world.network().channelsOf(host, owner));
     }
 
     /** Starts a producer and a reader for each partition that has none. */

@@ -29,6 +29,9 @@ public final class SimCluster {
     private static final int FIRST_CONTROLLER = 100;
     private static final Duration START_AT_MOST = Duration.ofMinutes(1);
     private static final Duration SETTLE_AT_MOST = Duration.ofMinutes(2);
+    private static final Duration GROUP_SETTLES = Duration.ofSeconds(15);
+    private static final Duration GROUP_IDLES =
+            Duration.ofSeconds(3); // above the time between heartbeats
     private static final Duration LONGEST_UNDO = Duration.ofSeconds(7);
     private static final Duration LOOK_EVERY = Duration.ofMillis(20);
     private static final Duration STEP = Duration.ofMillis(2);
@@ -44,6 +47,7 @@ public final class SimCluster {
     private final SimTopicCycle topicCycle;
     private final BrokerFarewell farewell;
     private final SimTable table;
+    private final Optional<SimGroup> group;
     private final SimCopies copies = new SimCopies(this);
     private boolean topicMade;
     private TopicId topicId;
@@ -59,6 +63,7 @@ public final class SimCluster {
         this.options = options;
         this.world = new SimWorld(seed);
         this.invariants = new SimInvariants(world);
+        this.group = options.group().map(groupBug -> new SimGroup(this, groupBug));
         if (bug == PlantedBug.PRODUCERS_UNKNOWN_TO_FOLLOWERS) {
             world.network()
                     .rewrite(
@@ -77,7 +82,7 @@ public final class SimCluster {
         String addresses =
                 controllers.stream().map(SimCluster::listed).collect(Collectors.joining(","));
         for (int i = 0; i < options.brokers(); i++) {
-            brokers.add(new SimBroker(world, i, addresses, bug, invariants));
+            brokers.add(new SimBroker(world, i, addresses, bug, invariants, group));
         }
         List<HostPort> doors = brokers.stream().map(each -> each.host().address()).toList();
         clients = new SimClients(world, doors, new SimHistory(this::committedEnd));
@@ -102,6 +107,7 @@ public final class SimCluster {
         topicId = image().topic(TOPIC).orElseThrow().topic().topicId();
         clients.work(TOPIC, options.partitions());
         table.work();
+        group.ifPresent(SimGroup::start);
     }
 
     private long committedEnd(int partition) {
@@ -132,7 +138,8 @@ public final class SimCluster {
 
     /** Runs until {@code condition} holds, which is checked every {@link #LOOK_EVERY}. */
     private boolean runUntil(BooleanSupplier condition, Duration atMost) {
-        for (Duration left = atMost; !left.isNegative(); left = left.minus(LOOK_EVERY)) {
+        long endNanos = world.scheduler().nanoTime() + atMost.toNanos();
+        while (world.scheduler().nanoTime() <= endNanos) {
             if (condition.getAsBoolean()) {
                 return true;
             }
@@ -146,6 +153,7 @@ public final class SimCluster {
         for (Duration left = time; !left.isZero() && !left.isNegative(); left = left.minus(STEP)) {
             world.scheduler().runFor(STEP);
             invariants.check(image(), brokers);
+            group.ifPresent(SimGroup::checkStep);
         }
     }
 
@@ -176,10 +184,25 @@ public final class SimCluster {
         settle("every partition has its leader and all of its replicas", this::isWhole);
         settle("every flipped bit is found and mended", () -> copies.stillFlipped().isEmpty());
         settle("every partition is whole again", this::isWhole);
+        group.ifPresent(this::settle);
         invariants.checkLogs(image(), entry -> !table.holds(entry), brokers);
         table.check(image());
         clients.readAnew(TOPIC);
         settle("all that was acknowledged can be read", clients::allRead);
+    }
+
+    /** Checks invariant 6 of docs/groups.md. */
+    private void settle(SimGroup settling) {
+        runUntil(() -> settling.members().stream().allMatch(SimMember::isWorking), SETTLE_AT_MOST);
+        if (!runUntil(() -> settling.isSettled() && writesNothing(settling), GROUP_SETTLES)) {
+            world.failed(
+                    "stuck", new IllegalStateException("the group does not settle: " + settling));
+        }
+    }
+
+    private boolean writesNothing(SimGroup idle) {
+        int batches = idle.invariants().log().size();
+        return !runUntil(() -> idle.invariants().log().size() > batches, GROUP_IDLES);
     }
 
     private void settle(String what, BooleanSupplier condition) {
@@ -254,6 +277,10 @@ public final class SimCluster {
 
     SimInvariants invariants() {
         return invariants;
+    }
+
+    Optional<SimGroup> group() {
+        return group;
     }
 
     SimCopies copies() {

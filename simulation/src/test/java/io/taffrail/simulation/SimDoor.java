@@ -38,7 +38,7 @@ final class SimDoor {
         return brokers.get(world.random().nextInt(brokers.size()));
     }
 
-    private ManagedChannel channel() {
+    ManagedChannel channel() {
         return channels.computeIfAbsent(door.toString(), address -> factory.open(door));
     }
 

@@ -54,11 +54,43 @@ public enum SimFault {
      * All brokers stop, and the first one to come back has an earlier state of its disk. The disk
      * is a snapshot of the same registration, so nothing shows that it is old.
      */
-    DISK_SET_BACK;
+    DISK_SET_BACK,
+    /** Another member joins the consumer group. */
+    MEMBER_JOINS,
+    /** A second process starts with the name of a member. */
+    MEMBER_TWIN,
+    /** A member leaves in order. */
+    MEMBER_LEAVES,
+    /** A member is killed and started again. */
+    MEMBER_KILLED,
+    /** A member processes nothing for a while, but keeps its stream. */
+    MEMBER_STALLS,
+    /** The process of a member is paused. */
+    MEMBER_PAUSED,
+    /** The stream of a member breaks. */
+    MEMBER_RECONNECTS,
+    /** The broker that coordinates the group is killed and started again. */
+    COORDINATOR_KILLED,
+    /** An operator resets the group to the first records. */
+    GROUP_RESET;
+
+    private static Set<SimFault> ofClustersExcept(Set<SimFault> excluded) {
+        Set<SimFault> faults = EnumSet.range(KILL, DISK_SET_BACK);
+        faults.removeAll(excluded);
+        return faults;
+    }
+
+    /** Returns the faults of a consumer group and of its topics, together with others. */
+    public static Set<SimFault> ofGroupsAnd(Set<SimFault> others) {
+        Set<SimFault> faults = EnumSet.range(MEMBER_JOINS, GROUP_RESET);
+        faults.addAll(EnumSet.of(NEW_PARTITION, TOPIC_MADE_ANEW, RECORDS_DELETED));
+        faults.addAll(others);
+        return faults;
+    }
 
     /** Returns the faults that may never lose an acknowledged record, in any combination. */
     public static Set<SimFault> all() {
-        return EnumSet.complementOf(
+        return ofClustersExcept(
                 EnumSet.of(POWER_CUT_OF_ONE, DISK_SET_BACK)); // POWER_CUT includes the first
     }
 
@@ -72,12 +104,12 @@ public enum SimFault {
      * machines at once may lose records that were only in memory.
      */
     public static Set<SimFault> sparingMemory() {
-        return EnumSet.complementOf(EnumSet.of(POWER_CUT, POWER_CUT_AT_WORK, DISK_SET_BACK));
+        return ofClustersExcept(EnumSet.of(POWER_CUT, POWER_CUT_AT_WORK, DISK_SET_BACK));
     }
 
     /** Returns the faults that may happen to a broker with the only copy. */
     public static Set<SimFault> ofOneBroker() {
-        return EnumSet.complementOf(
+        return ofClustersExcept(
                 EnumSet.of(
                         BIT_FLIP,
                         LOST_DISK,

@@ -16,6 +16,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -83,6 +84,8 @@ final class SimInvariants {
     private final Map<EpochKey, Leadership> leaderships = new HashMap<>();
     private final Set<OldCopy> oldCopies = new HashSet<>();
     private final StoredDataInvariants stored = new StoredDataInvariants(this::violated);
+    private final List<PartitionEntry> inUse = new ArrayList<>();
+    private MetadataImage listed = MetadataImage.EMPTY;
     private int looks;
     private boolean violated;
 
@@ -155,11 +158,26 @@ final class SimInvariants {
     /** Checks all partitions, as the controllers know them now. */
     void check(MetadataImage image, List<SimBroker> brokers) {
         if (!violated) {
-            image.forEachPartition(entry -> check(entry, brokers));
+            List<PartitionEntry> partitions = inUse(image);
+            partitions.forEach(entry -> check(entry, brokers));
             if (looks++ % STORED_EVERY == 0) {
-                image.forEachPartition(entry -> stored.check(entry, brokers));
+                partitions.forEach(entry -> stored.check(entry, brokers));
             }
         }
+    }
+
+    /** Returns all partitions except the 31 of {@code __groups} that stay empty. */
+    private List<PartitionEntry> inUse(MetadataImage image) {
+        if (!image.version().equals(listed.version())) {
+            listed = image;
+            inUse.clear();
+            image.forEachPartition(inUse::add);
+            inUse.removeIf(
+                    entry ->
+                            image.topic(entry.topicId()).orElseThrow().topic().internal()
+                                    && entry.partition() != SimGroup.PARTITION);
+        }
+        return inUse;
     }
 
     private void check(PartitionEntry entry, List<SimBroker> brokers) {

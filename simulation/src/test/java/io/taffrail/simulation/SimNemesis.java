@@ -20,6 +20,8 @@ public final class SimNemesis {
     private final RecordHarm records;
     private final TopicHarm topics;
     private final PlacementHarm places;
+    private final GroupHarm group;
+    private final Duration longestPeace;
     private final List<SimFault> faults;
     private final Map<SimFault, Integer> done = new EnumMap<>(SimFault.class);
     private boolean active;
@@ -34,6 +36,9 @@ public final class SimNemesis {
         this.records = new RecordHarm(cluster, chance);
         this.topics = new TopicHarm(cluster, chance, cluster.admin());
         this.places = new PlacementHarm(cluster, chance, cluster.admin());
+        this.group = new GroupHarm(cluster, chance);
+        // Members recover faster than nodes, so their faults only meet if there are more of them.
+        this.longestPeace = LONGEST_PEACE.dividedBy(cluster.group().isPresent() ? 2 : 1);
         this.faults = List.copyOf(faults.stream().sorted().toList());
     }
 
@@ -52,7 +57,7 @@ public final class SimNemesis {
     }
 
     private void strikeLater() {
-        world.scheduler().after(chance.some(LONGEST_PEACE), this::strike);
+        world.scheduler().after(chance.some(longestPeace), this::strike);
     }
 
     private void strike() {
@@ -89,6 +94,15 @@ public final class SimNemesis {
             case MOVE -> places.move(happened);
             case CANCELLED_MOVE -> places.moveAndCancel(happened);
             case ELECTION -> places.elect(happened);
+            case MEMBER_JOINS -> group.join(happened);
+            case MEMBER_TWIN -> group.startTwin(happened);
+            case MEMBER_LEAVES -> group.leave(happened);
+            case MEMBER_KILLED -> group.kill(happened);
+            case MEMBER_STALLS -> group.stall(happened);
+            case MEMBER_PAUSED -> group.pause(happened);
+            case MEMBER_RECONNECTS -> group.breakStream(happened);
+            case COORDINATOR_KILLED -> group.killCoordinator(happened);
+            case GROUP_RESET -> group.reset(happened);
         }
     }
 }

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.taffrail.broker.group.GroupBug;
+import java.util.Optional;
+
 /**
  * Size of a cluster and settings of its topic.
  *
  * @param flush of the topic: {@code commit} or {@code os}
+ * @param group bug of the coordinators, which may be {@code NONE}; empty if no group reads
  */
 public record SimOptions(
         int controllers,
@@ -12,7 +16,19 @@ public record SimOptions(
         int partitions,
         int replicationFactor,
         int minIsr,
-        String flush) {
+        String flush,
+        Optional<GroupBug> group) {
+    /** Creates the options of a cluster without a consumer group. */
+    public SimOptions(
+            int controllers,
+            int brokers,
+            int partitions,
+            int replicationFactor,
+            int minIsr,
+            String flush) {
+        this(controllers, brokers, partitions, replicationFactor, minIsr, flush, Optional.empty());
+    }
+
     /** One controller, one broker, one replica. */
     public static final SimOptions ALONE = new SimOptions(1, 1, 1, 1, 1, "commit");
 
@@ -23,10 +39,23 @@ public record SimOptions(
     public static final SimOptions ROOMY = USUAL.withBrokers(4);
 
     public SimOptions withFlush(String policy) {
-        return new SimOptions(controllers, brokers, partitions, replicationFactor, minIsr, policy);
+        return new SimOptions(
+                controllers, brokers, partitions, replicationFactor, minIsr, policy, group);
     }
 
     public SimOptions withBrokers(int count) {
-        return new SimOptions(controllers, count, partitions, replicationFactor, minIsr, flush);
+        return new SimOptions(
+                controllers, count, partitions, replicationFactor, minIsr, flush, group);
+    }
+
+    public SimOptions withGroup(GroupBug bug) {
+        return new SimOptions(
+                controllers,
+                brokers,
+                partitions,
+                replicationFactor,
+                minIsr,
+                flush,
+                Optional.of(bug));
     }
 }

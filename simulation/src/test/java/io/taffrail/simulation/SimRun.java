@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.taffrail.broker.group.GroupBug;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -64,7 +65,10 @@ record SimRun(
 
     /** Returns whether a planted bug has been found, so that the run can end early. */
     private static boolean isConvicted(PlantedBug bug, SimCluster cluster) {
-        return bug != PlantedBug.NONE && bug.isConvictedBy(cluster.anomalies());
+        boolean isPlanted =
+                bug != PlantedBug.NONE
+                        || cluster.options().group().orElse(GroupBug.NONE) != GroupBug.NONE;
+        return isPlanted && bug.isConvictedBy(cluster.anomalies());
     }
 
     boolean isRight() {

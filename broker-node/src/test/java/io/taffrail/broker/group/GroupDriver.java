@@ -4,12 +4,12 @@ package io.taffrail.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.group.Terms.Assignor;
-import io.taffrail.broker.testing.TestImages;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.testsupport.TestImages;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.testing.FakeClusterView;
-import io.taffrail.broker.testing.TestImages;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.files.NioFileSystem;
@@ -19,6 +18,7 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.testsupport.TestImages;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -18,7 +18,7 @@ class GroupHistoryTest {
     private static final int SLICES = 1_000;
     private static final int SEEDS_FOR_BUGS = 100;
 
-    private static Optional<String> violation(long seed, PlantedBug bug) {
+    private static Optional<String> violation(long seed, GroupBug bug) {
         try {
             GroupHistory.run(seed, bug);
             return Optional.empty();
@@ -30,7 +30,7 @@ class GroupHistoryTest {
     private static void holds(LongStream seeds) {
         seeds.forEach(
                 seed ->
-                        assertThat(violation(seed, PlantedBug.NONE))
+                        assertThat(violation(seed, GroupBug.NONE))
                                 .describedAs("seed %d", seed)
                                 .isEmpty());
     }
@@ -49,7 +49,7 @@ class GroupHistoryTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void aPlantedBugIsFound(PlantedBug bug) {
+    void aPlantedBugIsFound(GroupBug bug) {
         assertThat(LongStream.range(0, SEEDS_FOR_BUGS))
                 .anyMatch(seed -> violation(seed, bug).isPresent());
     }

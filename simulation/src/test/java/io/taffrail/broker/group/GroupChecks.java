@@ -4,6 +4,7 @@ package io.taffrail.broker.group;
 import static io.taffrail.model.Invariants.check;
 
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -14,14 +15,34 @@ import java.util.function.Predicate;
  * Checks of the committed log and of the processed records: invariants 1, 3 and 4 of
  * docs/groups.md. Receives each batch once, when it is committed.
  */
-final class GroupChecks {
+public final class GroupChecks {
     /**
      * Records of one decision.
      *
      * @param reset partitions that were reset, and whose records must be processed again
      * @param skipped partitions whose positions another program moved forward
      */
-    record Batch(List<GroupRecord> records, Set<PartitionId> reset, Set<PartitionId> skipped) {}
+    public record Batch(
+            List<GroupRecord> records, Set<PartitionId> reset, Set<PartitionId> skipped) {
+        public static Batch of(List<Event> events, Decision decision) {
+            Set<PartitionId> reset = new HashSet<>();
+            Set<PartitionId> skipped = new HashSet<>();
+            for (int i = 0; i < events.size(); i++) {
+                if (decision.replies().get(i) instanceof Reply.Reset) {
+                    reset.addAll(((Event.Reset) events.get(i)).positions().keySet());
+                } else if (events.get(i) instanceof Event.Commit commit
+                        && commit.positions().get(0).grant() == 0
+                        && isStored(decision.replies().get(i))) {
+                    skipped.add(commit.positions().get(0).partition());
+                }
+            }
+            return new Batch(decision.records(), reset, skipped);
+        }
+    }
+
+    static boolean isStored(Reply reply) {
+        return reply instanceof Reply.Committed committed && committed.results().get(0).isEmpty();
+    }
 
     /** Position from which on every record must be processed, under this grant or a later one. */
     private record Base(long offset, long grant) {}
@@ -39,23 +60,32 @@ final class GroupChecks {
     /**
      * @param exists whether a partition exists in truth, whatever the coordinator knows
      */
-    GroupChecks(Predicate<PartitionId> exists) {
+    public GroupChecks(Predicate<PartitionId> exists) {
         this.exists = exists;
     }
 
     /** Called when a member starts at a position that it was assigned. */
-    void assigned(Progress progress) {
+    public void assigned(Progress progress) {
+        check(
+                owners.containsKey(new Use(progress.partition(), progress.grant())),
+                "G6: %s was assigned, but is not committed",
+                progress);
         bases.putIfAbsent(
                 progress.partition(), new Base(progress.position().offset(), progress.grant()));
     }
 
-    void processed(PartitionId partition, long grant, long offset) {
+    public void processed(PartitionId partition, long grant, long offset) {
         processed
                 .computeIfAbsent(partition, none -> new HashMap<>())
                 .merge(offset, grant, Math::max);
     }
 
-    void committed(Batch batch) {
+    /** Returns the content of the committed log. */
+    public GroupTable table() {
+        return committed;
+    }
+
+    public void committed(Batch batch) {
         for (GroupRecord record : batch.records()) {
             committed = committed.apply(record);
             if (record instanceof GroupRecord.OfPartition claim) {
@@ -124,7 +154,7 @@ final class GroupChecks {
     }
 
     /** Checks a commit that is acknowledged now, right after its records were committed. */
-    void acknowledged(String groupId, Progress progress) {
+    public void acknowledged(String groupId, Progress progress) {
         check(
                 !exists.test(progress.partition())
                         || committed

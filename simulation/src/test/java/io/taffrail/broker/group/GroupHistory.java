@@ -7,12 +7,12 @@ import io.taffrail.broker.group.GroupChecks.Batch;
 import io.taffrail.broker.group.GroupProcess.Hold;
 import io.taffrail.broker.group.GroupStart.Kind;
 import io.taffrail.broker.group.Terms.Assignor;
-import io.taffrail.broker.testing.TestImages;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.testsupport.TestImages;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -52,7 +52,7 @@ final class GroupHistory {
     private record Query(long answerMs, StartQuery query) {}
 
     private final Random random;
-    private final PlantedBug bug;
+    private final GroupBug bug;
     private final BuggyCoordinator buggy;
     private final GroupStart start;
 
@@ -83,7 +83,7 @@ final class GroupHistory {
     private long beginsMs;
     private int imageOfCoordinator;
 
-    private GroupHistory(long seed, PlantedBug bug) {
+    private GroupHistory(long seed, GroupBug bug) {
         random = new Random(seed);
         this.bug = bug;
         buggy = new BuggyCoordinator(bug);
@@ -96,7 +96,7 @@ final class GroupHistory {
      *
      * @throws io.taffrail.model.BrokenInvariantException if an invariant does not hold
      */
-    static void run(long seed, PlantedBug bug) {
+    static void run(long seed, GroupBug bug) {
         GroupHistory history = new GroupHistory(seed, bug);
         history.createTopic("orders", 1 + history.random.nextInt(4));
         for (int i = 0; i < 3; i++) {
@@ -183,7 +183,7 @@ final class GroupHistory {
         }
         List<Long> topicLog = topicLogs.get(partition);
         return Optional.of(
-                GroupDriver.at(
+                GroupProcess.at(
                         switch (place.kind()) {
                             case EARLIEST -> 0;
                             case AT_TIME ->
@@ -369,7 +369,7 @@ final class GroupHistory {
         inbox.clear();
         while (!events.isEmpty()) {
             int count = 1;
-            while (count < events.size() && bug == PlantedBug.NONE && chance(50)) {
+            while (count < events.size() && bug == GroupBug.NONE && chance(50)) {
                 count++;
             }
             List<Event> together = events.subList(0, count);
@@ -382,7 +382,7 @@ final class GroupHistory {
         return new Event.MetadataChanged(
                 images.get(imageOfCoordinator),
                 imageOfCoordinator == images.size() - 1
-                        || bug == PlantedBug.OLD_METADATA_DELETES_POSITIONS);
+                        || bug == GroupBug.OLD_METADATA_DELETES_POSITIONS);
     }
 
     private void beginCoordinator() {
@@ -390,7 +390,7 @@ final class GroupHistory {
             commitNext();
         }
         inbox.add(metadataChanged());
-        int unread = bug == PlantedBug.SERVES_BEFORE_ALL_IS_READ ? 2 : 0;
+        int unread = bug == GroupBug.SERVES_BEFORE_ALL_IS_READ ? 2 : 0;
         coordinator =
                 Optional.of(
                         buggy.begun(
@@ -399,7 +399,7 @@ final class GroupHistory {
                                         epoch,
                                         images.get(imageOfCoordinator),
                                         moment(),
-                                        bug == PlantedBug.NO_WAIT_FOR_MISSING_MEMBERS
+                                        bug == GroupBug.NO_WAIT_FOR_MISSING_MEMBERS
                                                 ? new GroupTimeouts(0, 200, 500, Long.MAX_VALUE)
                                                 : TIMEOUTS)));
     }
@@ -419,7 +419,7 @@ final class GroupHistory {
     private void decide(List<Event> events) {
         CoordinatorState state = coordinator.orElseThrow();
         Decision decision =
-                bug == PlantedBug.NONE
+                bug == GroupBug.NONE
                         ? Coordinator.decide(state, events, moment(), TIMEOUTS)
                         : buggy.decide(state, events.get(0), moment(), TIMEOUTS);
         if (faults && !decision.records().isEmpty() && chance(3)) { // the log refuses the records
@@ -431,14 +431,14 @@ final class GroupHistory {
         }
         coordinator = Optional.of(decision.next());
         if (!decision.records().isEmpty()) {
-            log.add(batch(events, decision));
+            log.add(Batch.of(events, decision));
         }
-        int needs = bug == PlantedBug.SENT_BEFORE_COMMITTED ? 0 : log.size();
+        int needs = bug == GroupBug.SENT_BEFORE_COMMITTED ? 0 : log.size();
         decision.messages().forEach(message -> outbox.add(new Outgoing(needs, message)));
         for (int i = 0; i < events.size(); i++) {
             if (events.get(i) instanceof Event.Commit commit
                     && events.stream().noneMatch(Event.Reset.class::isInstance)
-                    && isStored(decision.replies().get(i))) {
+                    && GroupChecks.isStored(decision.replies().get(i))) {
                 acknowledgements.add(new Acknowledgement(log.size(), commit.positions().get(0)));
             }
         }
@@ -450,25 +450,6 @@ final class GroupHistory {
         for (StartQuery query : decision.queries()) {
             queries.add(new Query(nowMs + random.nextInt(500), query));
         }
-    }
-
-    private static Batch batch(List<Event> events, Decision decision) {
-        Set<PartitionId> reset = new HashSet<>();
-        Set<PartitionId> skipped = new HashSet<>();
-        for (int i = 0; i < events.size(); i++) {
-            if (decision.replies().get(i) instanceof Reply.Reset) {
-                reset.addAll(((Event.Reset) events.get(i)).positions().keySet());
-            } else if (events.get(i) instanceof Event.Commit commit
-                    && commit.positions().get(0).grant() == 0
-                    && isStored(decision.replies().get(i))) {
-                skipped.add(commit.positions().get(0).partition());
-            }
-        }
-        return new Batch(decision.records(), reset, skipped);
-    }
-
-    private static boolean isStored(Reply reply) {
-        return reply instanceof Reply.Committed committed && committed.results().get(0).isEmpty();
     }
 
     // The log
@@ -585,7 +566,7 @@ final class GroupHistory {
             int kept = committed + random.nextInt(log.size() - committed + 1);
             log.subList(kept, log.size()).clear();
         }
-        if (bug == PlantedBug.START_NOT_STORED) {
+        if (bug == GroupBug.START_NOT_STORED) {
             log.replaceAll(BuggyCoordinator::withoutStarts);
         }
         inbox.clear();
@@ -603,7 +584,7 @@ final class GroupHistory {
             return;
         }
         PartitionId partition = any(topicLogs.keySet());
-        LogPosition position = GroupDriver.at(random.nextInt(topicLogs.get(partition).size() + 1));
+        LogPosition position = GroupProcess.at(random.nextInt(topicLogs.get(partition).size() + 1));
         inbox.add(
                 reset
                         ? new Event.Reset(GROUP, Map.of(partition, position), false)

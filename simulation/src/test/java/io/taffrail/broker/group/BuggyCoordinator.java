@@ -11,16 +11,16 @@ import java.util.Optional;
 
 /** The real coordinator with a planted bug, which is added before and after its decisions. */
 final class BuggyCoordinator {
-    private final PlantedBug bug;
+    private final GroupBug bug;
     private final Map<Long, String> memberIds = new HashMap<>();
 
-    BuggyCoordinator(PlantedBug bug) {
+    BuggyCoordinator(GroupBug bug) {
         this.bug = bug;
     }
 
     /** Returns the state in which a new coordinator begins. */
     CoordinatorState begun(CoordinatorState state) {
-        return bug == PlantedBug.GRANTS_START_AGAIN
+        return bug == GroupBug.GRANTS_START_AGAIN
                 ? new CoordinatorState(
                         state.table(),
                         state.rosters(),
@@ -35,10 +35,10 @@ final class BuggyCoordinator {
         if (event instanceof Event.Opened opened) {
             memberIds.put(opened.stream(), opened.memberId());
         }
-        if (bug == PlantedBug.RESET_KEEPS_GRANT && event instanceof Event.Reset reset) {
+        if (bug == GroupBug.RESET_KEEPS_GRANT && event instanceof Event.Reset reset) {
             return resetQuietly(state, reset);
         }
-        if (bug == PlantedBug.COMMITS_MOVE_BACK && event instanceof Event.Commit commit) {
+        if (bug == GroupBug.COMMITS_MOVE_BACK && event instanceof Event.Commit commit) {
             Optional<Decision> moved = moveBack(state, commit);
             if (moved.isPresent()) {
                 return moved.get();
@@ -46,10 +46,10 @@ final class BuggyCoordinator {
         }
         Event seen = misunderstood(state, event);
         Decision decision = Coordinator.decide(misled(state, event), List.of(seen), now, timeouts);
-        if (bug == PlantedBug.REASSIGNED_BEFORE_RELEASED) {
+        if (bug == GroupBug.REASSIGNED_BEFORE_RELEASED) {
             return withReleases(decision, now, timeouts);
         }
-        if (!seen.equals(event) && bug == PlantedBug.NEW_PROCESS_KEEPS_GRANTS) {
+        if (!seen.equals(event) && bug == GroupBug.NEW_PROCESS_KEEPS_GRANTS) {
             Event.Opened opened = (Event.Opened) seen;
             List<Message> messages = new ArrayList<>(decision.messages());
             messages.add(
@@ -76,7 +76,7 @@ final class BuggyCoordinator {
 
     /** Returns the state that the coordinator sees. */
     private CoordinatorState misled(CoordinatorState state, Event event) {
-        if (bug == PlantedBug.NAME_IS_PROOF && event instanceof Event.Opened opened) {
+        if (bug == GroupBug.NAME_IS_PROOF && event instanceof Event.Opened opened) {
             Roster roster = state.roster(opened.groupId());
             Optional<Member> missing =
                     roster.member(opened.memberId())
@@ -97,13 +97,13 @@ final class BuggyCoordinator {
 
     /** Returns the event that the coordinator sees. */
     private Event misunderstood(CoordinatorState state, Event event) {
-        if (event instanceof Event.Commit commit && bug == PlantedBug.COMMITS_NOT_FENCED) {
+        if (event instanceof Event.Commit commit && bug == GroupBug.COMMITS_NOT_FENCED) {
             return new Event.Commit(
                     commit.groupId(),
                     withPresentGrants(state, commit.groupId(), commit.positions()));
         }
         if (event instanceof Event.Heard heard
-                && bug == PlantedBug.RELEASE_WITHOUT_GRANT
+                && bug == GroupBug.RELEASE_WITHOUT_GRANT
                 && state.seats().containsKey(heard.stream())) {
             String groupId = state.seats().get(heard.stream()).groupId();
             return new Event.Heard(
@@ -111,7 +111,7 @@ final class BuggyCoordinator {
                     withPresentGrants(state, groupId, heard.released()),
                     heard.leaves());
         }
-        if (event instanceof Event.Ended ended && bug == PlantedBug.REPLACED_STREAM_COUNTS) {
+        if (event instanceof Event.Ended ended && bug == GroupBug.REPLACED_STREAM_COUNTS) {
             return new Event.Ended(newestStream(state, ended.stream()), ended.mayRun());
         }
         if (event instanceof Event.Opened opened && isTakenForAnother(state, opened)) {
@@ -151,8 +151,8 @@ final class BuggyCoordinator {
 
     private boolean isTakenForAnother(CoordinatorState state, Event.Opened opened) {
         Optional<Member> before = state.roster(opened.groupId()).member(opened.memberId());
-        return bug == PlantedBug.LISTS_NOT_COMPARED
-                || (bug == PlantedBug.NEW_PROCESS_KEEPS_GRANTS
+        return bug == GroupBug.LISTS_NOT_COMPARED
+                || (bug == GroupBug.NEW_PROCESS_KEEPS_GRANTS
                         && opened.owned().isEmpty()
                         && before.filter(member -> member.presence() == Presence.DISCONNECTED)
                                 .isPresent());
@@ -164,7 +164,10 @@ final class BuggyCoordinator {
             if (claim.getValue().isOwnedBy(opened.memberId())) {
                 owned.add(
                         new Progress(
-                                "",
+                                state.metadata()
+                                        .topic(claim.getKey().topicId())
+                                        .map(topic -> topic.topic().name())
+                                        .orElse("deleted"),
                                 claim.getKey(),
                                 claim.getValue().grant(),
                                 claim.getValue().position(),
@@ -254,7 +257,7 @@ final class BuggyCoordinator {
 
     /** Returns the table after one more record of the log. */
     GroupTable replay(GroupTable table, GroupRecord record) {
-        if (bug == PlantedBug.REPLAY_COMPARES_RECORDS
+        if (bug == GroupBug.REPLAY_COMPARES_RECORDS
                 && record instanceof GroupRecord.OfPartition claim
                 && claim.value().isPresent()) {
             Optional<String> before =

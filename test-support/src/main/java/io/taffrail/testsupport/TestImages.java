@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.testing;
+package io.taffrail.testsupport;
 
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;

@@ -2,10 +2,10 @@
 package io.taffrail.broker.group;
 
 /**
- * Bugs that {@link GroupHistory} adds to a correct coordinator from outside, by changing its
- * events, its state or what it sends. The checks must find each of them.
+ * Bugs that {@link GroupHistory} and {@link BuggyRules} add to a correct coordinator from outside,
+ * by changing its events, its state or what it sends. The checks must find each of them.
  */
-enum PlantedBug {
+public enum GroupBug {
     NONE,
     /** Messages do not wait until the records are committed (G6). */
     SENT_BEFORE_COMMITTED,

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import io.taffrail.model.LogPosition;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /** Process of a simulated member, which follows the contract of GroupService.Join. */
@@ -21,11 +23,7 @@ final class GroupProcess {
 
         Progress progress() {
             return new Progress(
-                    assigned.topic(),
-                    assigned.partition(),
-                    assigned.grant(),
-                    GroupDriver.at(next),
-                    "");
+                    assigned.topic(), assigned.partition(), assigned.grant(), at(next), "");
         }
     }
 
@@ -57,6 +55,10 @@ final class GroupProcess {
         this.terms = terms;
         heardMs = nowMs;
         reconnectMs = nowMs;
+    }
+
+    static LogPosition at(long offset) {
+        return new LogPosition(offset, OptionalInt.empty());
     }
 
     long grant(PartitionId partition) {

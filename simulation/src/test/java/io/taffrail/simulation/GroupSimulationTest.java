@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.broker.group.GroupBug;
+import io.taffrail.testsupport.BuildSlice;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Tests the invariants of docs/groups.md in whole clusters. Each build runs other seeds and plants
+ * other bugs; {@code GroupHistoryTest} plants all of them in each build. {@code
+ * -Dsimulation.seed=N} repeats a seed.
+ */
+final class GroupSimulationTest {
+    private static final Duration FAULTS_LAST = Duration.ofSeconds(15);
+    private static final Set<SimFault> OF_GROUPS = SimFault.ofGroupsAnd(Set.of());
+    private static final Set<SimFault> ALL = SimFault.ofGroupsAnd(SimFault.all());
+    private static final int SEEDS = Integer.getInteger("simulation.group.seeds", 50);
+    private static final int SEEDS_FOR_BUGS = 300;
+
+    private static SimRun run(long seed, SimOptions options, GroupBug bug, Set<SimFault> faults) {
+        return SimRun.of(seed, options.withGroup(bug), PlantedBug.NONE, faults, FAULTS_LAST);
+    }
+
+    /** Runs a seed with the faults of groups, and with all. Returns those that took place. */
+    private static Set<SimFault> holds(long seed) {
+        Set<SimFault> done = EnumSet.noneOf(SimFault.class);
+        for (SimRun run :
+                List.of(
+                        run(seed, SimOptions.USUAL, GroupBug.NONE, OF_GROUPS),
+                        run(seed, SimOptions.ROOMY, GroupBug.NONE, ALL))) {
+            assertThat(run.wrong()).describedAs(run::report).isEmpty();
+            done.addAll(run.done().keySet());
+        }
+        return done;
+    }
+
+    @Test
+    void aGroupSkipsNothingThroughFaultsOfMembersAndNodes() {
+        assertThat(holds(Long.getLong("simulation.seed", 1L + BuildSlice.of(SEEDS))))
+                .containsAnyElementsOf(OF_GROUPS);
+    }
+
+    @Tag("soak")
+    @Test
+    void aGroupSkipsNothingForLong() {
+        Set<SimFault> done = EnumSet.noneOf(SimFault.class);
+        LongStream.rangeClosed(1, SEEDS).forEach(seed -> done.addAll(holds(seed)));
+        assertThat(done).isEqualTo(ALL);
+    }
+
+    @Test
+    void oneOfThePlantedBugsIsFound() {
+        GroupBug bug = GroupBug.values()[1 + BuildSlice.of(GroupBug.values().length - 1)];
+        assertThat(seedThatFinds(bug)).describedAs("%s", bug).isPresent();
+    }
+
+    @Tag("soak")
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void eachPlantedBugIsFound(GroupBug bug) {
+        SimRun without =
+                run(seedThatFinds(bug).orElseThrow(), SimOptions.USUAL, GroupBug.NONE, faults(bug));
+        assertThat(without.wrong()).describedAs(without::report).isEmpty();
+    }
+
+    private static OptionalLong seedThatFinds(GroupBug bug) {
+        return LongStream.rangeClosed(1, SEEDS_FOR_BUGS)
+                .filter(seed -> !run(seed, SimOptions.USUAL, bug, faults(bug)).isRight())
+                .findFirst();
+    }
+
+    /** Returns the faults among which a bug is looked for. Others would only make it rare. */
+    static Set<SimFault> faults(GroupBug bug) {
+        return switch (bug) {
+            case REASSIGNED_BEFORE_RELEASED ->
+                    EnumSet.of(
+                            SimFault.MEMBER_JOINS, SimFault.MEMBER_LEAVES, SimFault.MEMBER_STALLS);
+            case RELEASE_WITHOUT_GRANT ->
+                    EnumSet.of(
+                            SimFault.MEMBER_JOINS,
+                            SimFault.MEMBER_LEAVES,
+                            SimFault.MEMBER_PAUSED,
+                            SimFault.GROUP_RESET);
+            case GRANTS_START_AGAIN,
+                    NO_WAIT_FOR_MISSING_MEMBERS,
+                    NAME_IS_PROOF,
+                    REPLAY_COMPARES_RECORDS ->
+                    EnumSet.of(
+                            SimFault.COORDINATOR_KILLED,
+                            SimFault.MEMBER_TWIN,
+                            SimFault.MEMBER_KILLED);
+            case NEW_PROCESS_KEEPS_GRANTS, LISTS_NOT_COMPARED -> EnumSet.of(SimFault.MEMBER_KILLED);
+            case REPLACED_STREAM_COUNTS -> EnumSet.of(SimFault.MEMBER_RECONNECTS);
+            default -> OF_GROUPS;
+        };
+    }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.simulation;
+
+import io.taffrail.api.v1.Membership;
+import io.taffrail.broker.coordinator.StoredGroups;
+import io.taffrail.broker.group.BuggyRules;
+import io.taffrail.broker.group.Claim;
+import io.taffrail.broker.group.CoordinatorRules;
+import io.taffrail.broker.group.GroupBug;
+import io.taffrail.broker.group.GroupTimeouts;
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.model.cluster.PartitionEntry;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+
+/** Consumer group that reads the topic that grows and the one that is created again and again. */
+final class SimGroup {
+    static final String NAME = "billing";
+    static final int PARTITION = StoredGroups.partitionOf(NAME); // of __groups
+    static final long SESSION_MS = GroupTimeouts.DEFAULT.sessionMs();
+
+    private static final List<String> TOPICS = List.of(SimCluster.TOPIC, SimTopicCycle.NAME);
+    private static final int FIRST_MEMBERS = 2;
+
+    private final SimCluster cluster;
+    private final GroupBug bug;
+    private final GroupInvariants invariants;
+    private final List<SimMember> members = new ArrayList<>();
+    private int started;
+    private long silencedUntilMs;
+
+    SimGroup(SimCluster cluster, GroupBug bug) {
+        this.cluster = cluster;
+        this.bug = bug;
+        this.invariants = new GroupInvariants(cluster);
+    }
+
+    /** Returns the rules for the coordinators of a new process. */
+    CoordinatorRules rules(SimBroker broker) {
+        return invariants.observed(
+                bug == GroupBug.NONE
+                        ? CoordinatorRules.PROTOCOL
+                        : new BuggyRules(bug, invariants::log),
+                broker);
+    }
+
+    GroupInvariants invariants() {
+        return invariants;
+    }
+
+    /** Returns the running members. The caller removes those that it ends. */
+    List<SimMember> members() {
+        return members;
+    }
+
+    long nowMs() {
+        return TimeUnit.NANOSECONDS.toMillis(cluster.world().scheduler().nanoTime());
+    }
+
+    void start() {
+        for (int i = 0; i < FIRST_MEMBERS; i++) {
+            startMember();
+        }
+    }
+
+    /** Starts a member with a new name, or without one. */
+    void startMember() {
+        startMember(cluster.world().random().nextBoolean() ? "name-" + started : "");
+    }
+
+    void startMember(String name) {
+        Random random = cluster.world().random();
+        Membership terms =
+                Membership.newBuilder()
+                        .setGroupId(NAME)
+                        .addAllTopics(TOPICS)
+                        .setMemberId(name)
+                        .setReleaseTimeoutMs(200 + random.nextInt(2_000))
+                        .build();
+        int number = started++;
+        SimMember member =
+                random.nextBoolean()
+                        ? new SimJoinMember(cluster, this, "Join member " + number, terms)
+                        : new SimConsumeMember(cluster, this, "Consume member " + number, terms);
+        members.add(member);
+        member.start();
+    }
+
+    /** Checks the invariants. Called after each step. */
+    void checkStep() {
+        if (cluster.world().network().isDisturbed()
+                || cluster.brokers().stream().anyMatch(SimBroker::isPaused)) {
+            silencedUntilMs = nowMs() + SESSION_MS;
+        }
+        invariants.checkStep();
+    }
+
+    /**
+     * Returns whether a fault may have held back messages of members in the last session timeout.
+     */
+    boolean wasSilenced() {
+        return nowMs() < silencedUntilMs;
+    }
+
+    /** Returns whether all records are committed, and members have equal shares (invariant 6). */
+    boolean isSettled() {
+        Map<String, Integer> shares = new HashMap<>();
+        members.forEach(member -> member.joinedAs().ifPresent(id -> shares.put(id, 0)));
+        for (PartitionEntry entry : partitions()) {
+            Claim claim =
+                    invariants.claims().get(new PartitionId(entry.topicId(), entry.partition()));
+            long end = cluster.invariants().committedEnd(entry.topicId(), entry.partition());
+            if (claim == null
+                    || claim.position().offset() != end
+                    || claim.owner().filter(shares::containsKey).isEmpty()) {
+                return false;
+            }
+            shares.merge(claim.owner().orElseThrow(), 1, Integer::sum);
+        }
+        return invariants.claims().size() == partitions().size()
+                && members.stream()
+                        .allMatch(
+                                member ->
+                                        shares.containsKey(member.joinedAs().orElse(member.name())))
+                && Collections.max(shares.values()) - Collections.min(shares.values()) <= 1;
+    }
+
+    private List<PartitionEntry> partitions() {
+        return TOPICS.stream()
+                .flatMap(name -> cluster.image().topic(name).stream())
+                .flatMap(topic -> topic.partitions().stream())
+                .toList();
+    }
+
+    @Override
+    public String toString() {
+        return members + " with " + invariants.claims();
+    }
+}
