@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.node.SampleFile;
 import io.taffrail.workload.Deadline;
 import java.nio.file.Files;
@@ -50,7 +51,8 @@ class ClusterSizeIT {
             operator.done("produce", "old", lines);
             getReachableAddress();
             NewTopic topic = NewTopic.named("steady").withPartitionCount(6);
-            try (Workload workload = Workload.beginImpatient(started, topic, PATIENCE)) {
+            try (Workload workload =
+                    Workload.beginImpatient(started, topic, PATIENCE).withGroup()) {
                 workload.awaitProgress();
                 growToThree();
                 workload.awaitProgress();
@@ -84,8 +86,13 @@ class ClusterSizeIT {
         for (String topic : new String[] {"old", "steady"}) {
             operator.done("topic", "alter", topic, "--replication-factor", 3, "--watch");
         }
+        Deadline.await(
+                "consumer groups get three replicas without a command (G15)",
+                () ->
+                        observer.topic(0, TopicEntry.GROUPS).partitions().stream()
+                                .allMatch(partition -> partition.isr().size() == 3));
         assertThat(operator.done("cluster", "describe").out())
-                .contains("no, because it holds 7 replicas, and it is a controller");
+                .contains("no, because it holds 39 replicas, and it is a controller");
         cluster.reconfigure(0, THREE).awaitReady();
         operator.awaitHealthy();
         // The others reach the first node at its present address, not at its first one.
@@ -126,6 +133,7 @@ class ClusterSizeIT {
         for (String topic : new String[] {"old", "steady"}) {
             operator.done("topic", "alter", topic, "--replication-factor", 1, "--watch");
         }
+        operator.shrinkGroupsTopic(2, 1);
         operator.done("cluster", "remove-controller", 2);
         operator.done("cluster", "remove-controller", 1);
         removeBroker(2);

@@ -115,7 +115,7 @@ final class FaultyCluster implements AutoCloseable {
      * clients continue.
      */
     void survive(NewTopic topic, Fault fault) throws Exception {
-        try (Workload workload = begin(topic)) {
+        try (Workload workload = begin(topic).withGroup()) {
             workload.awaitProgress();
             fault.strike(new Stage(processes, observer, workload));
             requireSound(workload);

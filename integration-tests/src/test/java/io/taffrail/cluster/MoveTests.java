@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -199,6 +200,7 @@ interface MoveTests {
     }
 
     @Test
+    @Order(FaultTests.LATE + 2) // last, because consumer groups have only two replicas afterwards
     default void anOperatorMovesLeadersAndEmptiesARunningBroker() throws Exception {
         cluster().createTopic("orders", 0);
         operator().done("cluster", "elect", "--topic", "orders", "--partition", 0, "--leader", 1);
@@ -211,6 +213,7 @@ interface MoveTests {
                 .isNotEqualTo(firstWords(before));
 
         operator().done("topic", "alter", "orders", "--replication-factor", 2, "--watch");
+        operator().shrinkGroupsTopic(2, 2);
         assertThat(operator().done("broker", "decommission", 2).err())
                 .contains("broker 2 is empty");
         Operator.Command alive = operator().run("broker", "unregister", 2);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Main;
 import io.taffrail.cli.Streams;
+import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.workload.Deadline;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -93,6 +94,14 @@ final class Operator {
      */
     void awaitHealthy() throws Exception {
         Deadline.await("the cluster is healthy", () -> run("cluster", "health").exitCode() == 0);
+    }
+
+    /** Reduces the replicas of consumer groups, if there are any, before a broker is removed. */
+    void shrinkGroupsTopic(int leavingBroker, int replicas) {
+        if (run("topic", "describe", TopicEntry.GROUPS).exitCode() == 0) {
+            run("broker", "decommission", leavingBroker, "--no-wait");
+            done("topic", "alter", TopicEntry.GROUPS, "--replication-factor", replicas, "--watch");
+        }
     }
 
     /** Starts a command without waiting for its end. */

@@ -11,6 +11,7 @@ import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.workload.Anomaly;
 import io.taffrail.workload.Deadline;
+import io.taffrail.workload.GroupReader;
 import io.taffrail.workload.History;
 import io.taffrail.workload.History.Place;
 import io.taffrail.workload.HistoryChecker;
@@ -44,6 +45,7 @@ final class Workload implements AutoCloseable {
     private final TaffrailClient client;
     private final List<NumberedLoad> loads = new ArrayList<>();
     private final List<SteadyReader> readers = new ArrayList<>();
+    private final List<GroupReader> members = new ArrayList<>();
 
     private Workload(
             IntFunction<Path> data,
@@ -103,6 +105,14 @@ final class Workload implements AutoCloseable {
                         .withConnectTimeout(patience)
                         .withRequestTimeout(patience),
                 ProducerSettings.defaults().withDeliveryTimeout(patience));
+    }
+
+    /** Starts a consumer group, in which one member stays and one leaves and joins often. */
+    Workload withGroup() {
+        members.add(new GroupReader(client, name(), "staying", history, Long.MAX_VALUE));
+        members.add(new GroupReader(client, name(), "returning", history, 100));
+        members.forEach(GroupReader::start);
+        return this;
     }
 
     private SteadyReader reader(String name, long lifeRecords) {
@@ -166,6 +176,10 @@ final class Workload implements AutoCloseable {
             stuck |= !reader.readsWithin(TO_ARRIVE, stored);
             reader.close();
         }
+        stuck |=
+                !members.isEmpty()
+                        && !Deadline.isMet(TO_ARRIVE, () -> history.processedCount() >= stored);
+        members.forEach(GroupReader::close);
         List<Anomaly> all = new ArrayList<>(HistoryChecker.check(history));
         if (stuck && all.isEmpty()) {
             throw new IllegalStateException(
@@ -217,6 +231,8 @@ final class Workload implements AutoCloseable {
     public void close() {
         loads.forEach(NumberedLoad::close);
         readers.forEach(SteadyReader::close);
-        client.close();
+        try (client) {
+            members.forEach(GroupReader::close);
+        }
     }
 }

@@ -21,8 +21,10 @@ public record Anomaly(Kind kind, int partition, String text) {
         INCONSISTENT_OFFSET,
         /** A reader went back or read an offset twice. */
         NOT_MONOTONIC,
-        /** A reader skipped a value that is in the log. */
+        /** A reader or a group skipped a value that is in the log. */
         SKIPPED,
+        /** Two members of a group owned a partition at one time. */
+        TWO_OWNERS,
         /** Replicas of one partition do not hold the same entries (I2). */
         DIVERGING_REPLICAS,
         /** Clients make no progress although all faults have ended. */

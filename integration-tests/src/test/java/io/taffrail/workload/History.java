@@ -18,6 +18,7 @@ import java.util.TreeSet;
 public final class History {
     private final Map<Integer, Partition> partitions = new TreeMap<>();
     private final Set<String> readers = new TreeSet<>();
+    private boolean hasGroup;
 
     /** Value and its offset. */
     public record Place(long offset, String value) {}
@@ -27,6 +28,7 @@ public final class History {
         private final Map<String, List<String>> sent = new LinkedHashMap<>();
         private final Map<String, OptionalLong> acknowledged = new LinkedHashMap<>();
         private final Map<String, List<Place>> read = new LinkedHashMap<>();
+        private final List<GroupEvent> group = new ArrayList<>();
         private final List<Place> contents = new ArrayList<>();
         private final Map<String, Integer> sentBeforeHealing = new HashMap<>();
         private boolean healed;
@@ -49,6 +51,11 @@ public final class History {
         /** Returns what each reader read, in its order. */
         public Map<String, List<Place>> read() {
             return read;
+        }
+
+        /** Returns what the members of the group did, in the order of time. */
+        List<GroupEvent> group() {
+            return group;
         }
 
         /** Returns the whole log as it was at the end. */
@@ -103,6 +110,29 @@ public final class History {
                 .read
                 .computeIfAbsent(reader, name -> new ArrayList<>())
                 .add(new Place(offset, value));
+    }
+
+    /** Adds a consumer group, which may read nothing. */
+    synchronized void readingInGroup() {
+        hasGroup = true;
+    }
+
+    synchronized boolean hasGroup() {
+        return hasGroup;
+    }
+
+    synchronized void inGroup(int partition, GroupEvent event) {
+        of(partition).group.add(event);
+    }
+
+    /** Returns the number of different values that the group has processed in all partitions. */
+    public synchronized long processedCount() {
+        return partitions.values().stream()
+                .flatMap(each -> each.group.stream())
+                .filter(GroupEvent.Processed.class::isInstance)
+                .map(event -> ((GroupEvent.Processed) event).place().value())
+                .distinct()
+                .count();
     }
 
     /** Notes an entry of the final log, in its order. */

@@ -43,6 +43,9 @@ public final class HistoryChecker {
             HistoryChecker checker =
                     new HistoryChecker(number, history.partition(number), history.readers());
             checker.check();
+            if (history.hasGroup()) {
+                checker.checkGroup();
+            }
             all.addAll(checker.anomalies);
         }
         return all;
@@ -57,6 +60,15 @@ public final class HistoryChecker {
             partition.sent().forEach(this::checkProducerGoesOn);
             readers.forEach(this::checkReaderArrived);
         }
+    }
+
+    private void checkGroup() {
+        for (GroupEvent event : partition.group()) {
+            if (event instanceof GroupEvent.Processed processed) {
+                checkPlace(processed.member(), processed.place());
+            }
+        }
+        new GroupChecker(log.keySet(), this::found).check(partition.group(), partition.isHealed());
     }
 
     private void index(String producer, List<String> values) {

@@ -3,11 +3,15 @@ package io.taffrail.node.polyglot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.Election;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.cluster.ClusterNode;
 import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
+import io.taffrail.model.batch.Partitioner;
+import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.node.Command;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
@@ -17,9 +21,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -64,7 +68,10 @@ class PythonExamplesIT {
         }
     }
 
-    /** Stops a leader, then kills the next one. Then restarts the consumer. */
+    /**
+     * Stops a leader, then kills the next one, which also coordinates the groups. Then restarts the
+     * consumer.
+     */
     @Test
     void storeAndReadEachLineOnceWhileLeadersRestart() throws Exception {
         try (ClusterProcesses cluster =
@@ -78,21 +85,28 @@ class PythonExamplesIT {
             NumberedLines lines = new NumberedLines(producer(cluster), 0);
 
             List<Path> shared = List.of(folder.resolve("first"), folder.resolve("second"));
-            for (Path output : shared) {
-                groupConsumer(cluster, output);
-            }
+            groupConsumer(cluster, EXAMPLES.resolve("group_consumer.py"), shared.get(0));
+            groupConsumer(
+                    cluster,
+                    Files.writeString(folder.resolve("readme.py"), ReadmeCommands.groupConsumer()),
+                    shared.get(1));
             awaitMore(read);
             ClusterNode planned = leader(cluster, client);
             assertThat(planned.terminate()).isZero();
             planned.start();
             awaitMore(read);
             ClusterNode crashed = leader(cluster, client);
+            for (Path output : shared) {
+                moveCoordinator(client, output.getFileName().toString(), crashed);
+            }
             crashed.kill();
             crashed.start();
             awaitMore(read);
             int sent = lines.end();
             assertRead(read, 0, sent);
-            assertReadTogether(shared, sent);
+            for (Path output : shared) {
+                assertReadInGroup(output, sent);
+            }
 
             Deadline.await("position " + sent + " is saved", () -> savedPosition(sent));
             consumer.destroyForcibly().waitFor();
@@ -120,30 +134,49 @@ class PythonExamplesIT {
                         .redirectOutput(output.toFile()));
     }
 
-    /** Starts a member of a group, which connects to whichever broker is alive. */
-    private void groupConsumer(ClusterProcesses cluster, Path output) throws IOException {
+    /** Starts the only member of a group that has the name of its output. */
+    private void groupConsumer(ClusterProcesses cluster, Path program, Path output)
+            throws Exception {
         start(
                 Python.program(
-                                EXAMPLES.resolve("group_consumer.py"),
+                                program,
                                 "ipv4:" + cluster.bootstrap(),
                                 TOPIC,
-                                "printers")
+                                output.getFileName().toString())
                         .redirectOutput(output.toFile()));
+        Deadline.await("the member reads", () -> Files.size(output) > 0);
     }
 
-    /** Checks that the members of a group printed every line. After a failure, some repeat. */
-    private static void assertReadTogether(List<Path> outputs, int to) throws Exception {
+    private static void moveCoordinator(TaffrailClient client, String group, ClusterNode to)
+            throws Exception {
+        Deadline.await(
+                "node " + to.id() + " coordinates " + group,
+                () -> {
+                    var partitions =
+                            TaffrailClient.await(client.admin().describeTopic(TopicEntry.GROUPS))
+                                    .partitions();
+                    int partition =
+                            Partitioner.partitionOf(
+                                    group.getBytes(StandardCharsets.UTF_8), partitions.size());
+                    TaffrailClient.await(
+                            client.admin()
+                                    .electLeaders(
+                                            new Election(
+                                                    Election.Type.CLEAN,
+                                                    List.of(
+                                                            PartitionRef.of(
+                                                                    TopicEntry.GROUPS, partition)),
+                                                    OptionalInt.of(to.id()))));
+                    return partitions.get(partition).leaderId().equals(OptionalInt.of(to.id()));
+                });
+    }
+
+    /** Checks that a member printed every line. After a failure, some repeat. */
+    private static void assertReadInGroup(Path output, int to) throws Exception {
+        List<String> all = IntStream.range(0, to).mapToObj(NumberedLines::line).toList();
         Deadline.await(
                 "the group has read all lines",
-                () -> {
-                    Set<String> lines = new HashSet<>();
-                    for (Path output : outputs) {
-                        lines.addAll(Files.readAllLines(output));
-                    }
-                    return IntStream.range(0, to)
-                            .mapToObj(NumberedLines::line)
-                            .allMatch(lines::contains);
-                });
+                () -> Set.copyOf(Files.readAllLines(output)).containsAll(all));
     }
 
     private Process start(ProcessBuilder program) throws IOException {

@@ -28,4 +28,14 @@ final class ReadmeCommands {
         }
         throw new AssertionError("the README has no block ```sh that begins with # " + language);
     }
+
+    /** Returns the Python program that consumes in a group. */
+    static String groupConsumer() throws IOException {
+        return Pattern.compile("```python\n(.*?)```", Pattern.DOTALL)
+                .matcher(Files.readString(README))
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group(1);
+    }
 }
