@@ -61,7 +61,8 @@ final class GroupSimulationTest {
 
     @Test
     void oneOfThePlantedBugsIsFound() {
-        GroupBug bug = GroupBug.values()[1 + BuildSlice.of(GroupBug.values().length - 1)];
+        List<GroupBug> bugs = List.copyOf(EnumSet.complementOf(EnumSet.of(GroupBug.NONE)));
+        GroupBug bug = bugs.get(BuildSlice.of(bugs.size()));
         assertThat(seedThatFinds(bug)).describedAs("%s", bug).isPresent();
     }
 

@@ -17,12 +17,14 @@ class ErrorTableTest {
     private static final List<Class<?>> SUITES =
             List.of(
                     OneNodeErrorsIT.class,
+                    GroupErrorsIT.class,
                     TwoNodesErrorsIT.class,
                     RestartedNodeErrorsIT.class,
                     LonelyBrokerErrorsIT.class);
 
-    /** Errors that no node sends, because there are no quotas. */
-    private static final Set<LogError> NOT_ISSUED = EnumSet.of(LogError.QUOTA_EXCEEDED);
+    /** Errors that no node sends, because there are no quotas and only one kind of group. */
+    private static final Set<LogError> NOT_ISSUED =
+            EnumSet.of(LogError.QUOTA_EXCEEDED, LogError.WRONG_GROUP_KIND);
 
     @ParameterizedTest
     @EnumSource

@@ -4,6 +4,7 @@ package io.taffrail.node.errors;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Channel;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -16,6 +17,7 @@ import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.InitProducerRequest;
 import io.taffrail.api.v1.InitProducerResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -45,6 +47,15 @@ final class PlainClient implements AutoCloseable {
     LogServiceGrpc.LogServiceBlockingStub log() {
         return LogServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS);
+    }
+
+    Channel channel() {
+        return channel;
+    }
+
+    GroupServiceGrpc.GroupServiceBlockingStub groups() {
+        return GroupServiceGrpc.newBlockingStub(channel)
+                .withDeadline(log().getCallOptions().getDeadline());
     }
 
     AdminServiceGrpc.AdminServiceBlockingStub admin() {

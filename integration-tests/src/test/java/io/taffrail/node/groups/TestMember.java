@@ -109,11 +109,16 @@ public final class TestMember implements AutoCloseable {
     }
 
     Status.Code awaitEnd() throws InterruptedException {
+        return Status.fromThrowable(awaitFailure()).getCode();
+    }
+
+    /** Waits for the end of the stream, and returns its status as an exception. */
+    public Throwable awaitFailure() throws InterruptedException {
         while (true) {
             Object next = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             assertThat(next).as("end of the stream").isNotNull();
             if (next instanceof Throwable thrown) {
-                return Status.fromThrowable(thrown).getCode();
+                return thrown;
             }
             apply((JoinResponse) next);
         }
