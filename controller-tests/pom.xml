@@ -13,7 +13,7 @@
   <description>Tests of ratis-controller on real Ratis servers. No module needs them, so they run beside the others.</description>
 
   <properties>
-    <test.forks>4</test.forks> <!-- these tests wait for elections most of the time -->
+    <test.forks>2</test.forks> <!-- these tests wait for elections most of the time -->
   </properties>
 
   <dependencies>

@@ -140,7 +140,7 @@ class QuorumChangeTest {
                 quorum.start(active);
             }
             long last = load.stop();
-            assertThat(quorum.node(quorum.awaitActive()).allocate()).isGreaterThan(last);
+            assertThat(quorum.allocate()).isGreaterThan(last);
             quorum.awaitEqual();
         }
     }
@@ -273,7 +273,7 @@ class QuorumChangeTest {
                         () -> leaving.node.clusterId().isEmpty(), "the removed one knows it");
                 assertThat(leaving.death).as("its process goes on").isNotDone();
                 long last = load.stop();
-                assertThat(quorum.node(quorum.awaitActive()).allocate()).isGreaterThan(last);
+                assertThat(quorum.allocate()).isGreaterThan(last);
             }
         }
     }
@@ -283,7 +283,7 @@ class QuorumChangeTest {
     void growsFromASingleControllerWhoseAddressChanged() throws Exception {
         try (TestQuorum quorum = new TestQuorum(folder, 1)) {
             quorum.startAll();
-            quorum.node(quorum.awaitActive()).allocate();
+            quorum.allocate();
             quorum.stop(1);
             quorum.changeAddresses(1);
             quorum.startAll();
@@ -411,7 +411,7 @@ class QuorumChangeTest {
             assertThatThrownBy(() -> quorum.start(follower))
                     .isInstanceOf(ControllerStartException.class)
                     .hasMessageContaining("raft-meta");
-            assertThat(quorum.node(quorum.awaitActive()).allocate()).isPositive();
+            assertThat(quorum.allocate()).isPositive();
         }
     }
 

@@ -34,8 +34,7 @@ class QuorumFormingTest {
             assertThat(last.node.clusterId()).isEmpty();
             assertThatThrownBy(last::allocate).hasMessageContaining("UNAVAILABLE");
             quorum.start(2);
-            int active = quorum.awaitActive();
-            assertThat(quorum.node(active).allocate()).isEqualTo(1);
+            assertThat(quorum.allocate()).isEqualTo(1);
             quorum.awaitEqual();
             assertThat(last.node.image().featureLevel()).isEqualTo(FeatureLevel.MAX);
             assertThat(quorum.all())
@@ -56,10 +55,10 @@ class QuorumFormingTest {
             quorum.awaitReady();
             int active = quorum.awaitActive();
             int another = active % 5 + 1;
-            assertThat(quorum.node(active).allocate()).isEqualTo(1);
+            assertThat(quorum.allocate()).isEqualTo(1);
             quorum.stop(active);
             quorum.stop(another);
-            assertThat(quorum.node(quorum.awaitActive()).allocate()).isEqualTo(1001);
+            assertThat(quorum.allocate()).isEqualTo(1001);
             quorum.start(active);
             quorum.start(another);
             quorum.awaitReady();
@@ -71,13 +70,13 @@ class QuorumFormingTest {
     void keepsItsStateWhenAllAreStartedAnew() throws Exception {
         try (TestQuorum quorum = new TestQuorum(folder, 1, 2, 3)) {
             quorum.startAll();
-            assertThat(quorum.node(quorum.awaitActive()).allocate()).isEqualTo(1);
+            assertThat(quorum.allocate()).isEqualTo(1);
             String clusterId = quorum.node(1).node.clusterId();
             for (int nodeId : List.of(1, 2, 3)) {
                 quorum.stop(nodeId);
             }
             quorum.startAll();
-            assertThat(quorum.node(quorum.awaitActive()).allocate()).isEqualTo(1001);
+            assertThat(quorum.allocate()).isEqualTo(1001);
             assertThat(quorum.node(2).node.clusterId()).isEqualTo(clusterId);
         }
     }
@@ -111,7 +110,7 @@ class QuorumFormingTest {
             TestQuorum.await(() -> Files.exists(written), "the group is written down");
             quorum.stop(3);
             quorum.start(3);
-            assertThat(quorum.node(quorum.awaitActive()).allocate()).isEqualTo(1);
+            assertThat(quorum.allocate()).isEqualTo(1);
             TestQuorum.await(() -> !one.node.clusterId().isEmpty(), "the first one is in");
             assertThat(three.death).isNotDone();
         }
@@ -150,7 +149,7 @@ class QuorumFormingTest {
     void aWipedVoterNeitherVotesNorCounts() throws Exception {
         try (TestQuorum quorum = new TestQuorum(folder, 1, 2, 3)) {
             quorum.startAll();
-            quorum.node(quorum.awaitActive()).allocate();
+            quorum.allocate();
             quorum.awaitEqual();
             quorum.stop(3);
             quorum.wipe(3);
@@ -166,7 +165,7 @@ class QuorumFormingTest {
             Thread.sleep(TimeUnit.SECONDS.toMillis(3));
             assertThat(quorum.all()).noneMatch(each -> each.node.active());
             quorum.start(2);
-            assertThat(quorum.node(quorum.awaitActive()).allocate()).isEqualTo(1001);
+            assertThat(quorum.allocate()).isEqualTo(1001);
             assertThat(wiped.node.active()).isFalse();
         }
     }

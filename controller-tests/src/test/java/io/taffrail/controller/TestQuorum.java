@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 
 /** Several controllers in this process, each with a real gRPC server, on real Raft. */
 final class TestQuorum implements AutoCloseable {
@@ -260,9 +261,18 @@ final class TestQuorum implements AutoCloseable {
      * brokers do.
      */
     ChangeQuorumResponse change(ChangeQuorumRequest request) throws InterruptedException {
+        return askActive(active -> active.change(request));
+    }
+
+    /** Allocates producer ids, with repetitions as in {@link #change}. Returns the first id. */
+    long allocate() throws InterruptedException {
+        return askActive(Running::allocate);
+    }
+
+    private <T> T askActive(Function<Running, T> request) throws InterruptedException {
         while (true) {
             try {
-                return node(awaitActive()).change(request);
+                return request.apply(node(awaitActive()));
             } catch (StatusRuntimeException e) {
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE) {
                     throw e;
