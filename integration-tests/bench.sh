@@ -6,6 +6,7 @@
 #   bench.sh build                 compile everything and note the class path
 #   bench.sh store [options]       whole logs on a disk; --help lists the options
 #   bench.sh failover [options]    how long writes stand still when nodes fail; --help lists the options
+#   bench.sh compare [options]     Taffrail and Kafka in turn; --help lists the options
 #   bench.sh jmh [pattern] [...]   JMH's own command line; -h lists the options
 #
 # MVN_ARGS (such as -o) go to Maven, JAVA_ARGS to the measured JVM.
@@ -22,6 +23,20 @@ build() {
     # shellcheck disable=SC2086
     (cd "$root" && mvn -q ${MVN_ARGS:-} -pl integration-tests -am package -Dmaven.test.skip=true \
         dependency:build-classpath -DincludeScope=runtime -Dmdep.outputFile=target/benchmark-class-path)
+    touch "$class_path_file" # Maven leaves it alone if its content is the same
+}
+
+# Prints the folder with the jars of Kafka's broker. Fetches them the first time.
+kafka_jars() {
+    local version folder
+    version=$(sed -n 's/.*<kafka.version>\([^<]*\)<.*/\1/p' "$root/pom.xml")
+    folder=$here/target/kafka-$version
+    if [[ ! -d $folder ]]; then
+        # shellcheck disable=SC2086
+        mvn -q -B ${MVN_ARGS:-} -f "$here/kafka-broker.xml" dependency:copy-dependencies \
+            -Dkafka.version="$version" -DoutputDirectory="$folder" >&2 || return
+    fi
+    echo "$folder"
 }
 
 class_path() {
@@ -58,6 +73,14 @@ case $command in
         # shellcheck disable=SC2046,SC2086
         exec "$java" -Xms512m -Xmx512m $(jvm_args) ${JAVA_ARGS:-} \
             -cp "$(class_path)" io.taffrail.benchmark.failover.FailoverBenchmark "$@"
+        ;;
+    compare)
+        [[ -f $class_path_file && -z $(find "$root"/*/src/main -newer "$class_path_file" -print -quit) ]] || build
+        "$root/bin/taffrail" version >&2 # builds what the launcher lacks, before any time is measured
+        kafka=$(kafka_jars)
+        # shellcheck disable=SC2046,SC2086
+        exec "$java" -Xms2g -Xmx2g $(jvm_args) -Dcompare.launcher="$root/bin/taffrail" -Dcompare.kafka="$kafka" ${JAVA_ARGS:-} \
+            -cp "$(class_path)" io.taffrail.benchmark.compare.Compare "$@"
         ;;
     jmh)
         # shellcheck disable=SC2046,SC2086

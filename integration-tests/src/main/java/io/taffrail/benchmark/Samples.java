@@ -8,15 +8,15 @@ import java.util.stream.IntStream;
  * Results of measuring one thing several times, in the order of measurement. The range from the
  * least to the most shows how reliable the median is.
  */
-record Samples(List<Double> values) {
-    Samples {
+public record Samples(List<Double> values) {
+    public Samples {
         if (values.isEmpty()) {
             throw new IllegalArgumentException("nothing was measured");
         }
         values = List.copyOf(values);
     }
 
-    double median() {
+    public double median() {
         List<Double> sorted = values.stream().sorted().toList();
         int middle = sorted.size() / 2;
         return sorted.size() % 2 == 1
@@ -24,11 +24,11 @@ record Samples(List<Double> values) {
                 : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
     }
 
-    double least() {
+    public double least() {
         return values.stream().min(Double::compare).orElseThrow();
     }
 
-    double most() {
+    public double most() {
         return values.stream().max(Double::compare).orElseThrow();
     }
 
@@ -36,7 +36,7 @@ record Samples(List<Double> values) {
      * Divides each value by the value of {@code others} from the same round. A disturbance that
      * slowed both down cancels out.
      */
-    Samples ratioTo(Samples others) {
+    public Samples ratioTo(Samples others) {
         if (others.values.size() != values.size()) {
             throw new IllegalArgumentException(
                     values.size() + " measured beside " + others.values.size());

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import io.taffrail.cli.node.NodeAddresses;
+import io.taffrail.model.HostPort;
+import io.taffrail.testsupport.FreePorts;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Fresh cluster of one product, with its client. Each topic has a replica on every node. */
+final class Bench implements AutoCloseable {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    private final Product product;
+    private final List<NodeAddresses> addresses;
+    private final List<Process> nodes = new ArrayList<>();
+    private Client client; // null before the start
+    private double startMs;
+    private int names;
+
+    Bench(Product product, int nodeCount) {
+        this.product = product;
+        this.addresses =
+                Stream.generate(
+                                () ->
+                                        new NodeAddresses(
+                                                FreePorts.next(),
+                                                FreePorts.next(),
+                                                FreePorts.next()))
+                        .limit(nodeCount)
+                        .toList();
+    }
+
+    /** Starts the nodes, and waits until a record is acknowledged. */
+    void start(Path folder) throws Exception {
+        List<ProcessBuilder> commands = new ArrayList<>();
+        for (int id = 0; id < addresses.size(); id++) {
+            Path home = Files.createDirectories(folder.resolve("node-" + id));
+            commands.add(
+                    product.node(id, addresses, home)
+                            .redirectErrorStream(true)
+                            .redirectOutput(home.resolve("server.log").toFile()));
+        }
+        product.connect(bootstrap()).close(); // loads classes of the client before the time runs
+        long startNanos = System.nanoTime();
+        for (ProcessBuilder command : commands) {
+            nodes.add(command.start());
+        }
+        await("the nodes listen", () -> addresses.stream().allMatch(node -> listens(node.api())));
+        client = product.connect(bootstrap());
+        await("the nodes accept a topic", this::storesARecord);
+        startMs = (System.nanoTime() - startNanos) / 1e6;
+    }
+
+    private boolean listens(HostPort address) {
+        if (!nodes.stream().allMatch(Process::isAlive)) {
+            throw new IllegalStateException(
+                    "a node has ended during its start: see its server.log");
+        }
+        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), address.port())) {
+            return socket.isConnected();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    private boolean storesARecord() throws Exception {
+        try {
+            writer(topic(Load.PROMPT), Load.PROMPT).close();
+            return true;
+        } catch (ExecutionException e) {
+            return false; // not all brokers have registered yet
+        }
+    }
+
+    static void await(String what, Callable<Boolean> condition) throws Exception {
+        long endNanos = System.nanoTime() + PATIENCE.toNanos();
+        while (!condition.call()) {
+            if (System.nanoTime() > endNanos) {
+                throw new TimeoutException("not within " + PATIENCE + ": " + what);
+            }
+            TimeUnit.MILLISECONDS.sleep(5);
+        }
+    }
+
+    Product product() {
+        return product;
+    }
+
+    Client client() {
+        return client;
+    }
+
+    String bootstrap() {
+        return addresses.stream()
+                .map(node -> node.api().toString())
+                .collect(Collectors.joining(","));
+    }
+
+    double startMs() {
+        return startMs;
+    }
+
+    /** Returns a new name for a topic or a group. */
+    String name() {
+        return "bench-" + ++names;
+    }
+
+    /** Creates a topic, whose first partition node 0 leads. Returns its name. */
+    String topic(Load load) throws Exception {
+        List<List<Integer>> replicas = new ArrayList<>();
+        for (int partition = 0; partition < load.partitions(); partition++) {
+            replicas.add(
+                    IntStream.range(partition, partition + nodes.size())
+                            .mapToObj(id -> id % nodes.size())
+                            .toList());
+        }
+        String topic = name();
+        client.createTopic(topic, replicas, load.fsync());
+        return topic;
+    }
+
+    /** Returns a writer that is connected: it has stored an empty record in each partition. */
+    Client.Writer writer(String topic, Load load) {
+        Client.Writer writer = client.writer(topic, load);
+        Latencies acknowledged = new Latencies();
+        for (int partition = 0; partition < load.partitions(); partition++) {
+            writer.send(partition, new byte[0], acknowledged.since(System.nanoTime()));
+        }
+        writer.flush();
+        acknowledged.takeAcknowledgements(new EnumMap<>(Figure.class)); // fails if a record did
+        return writer;
+    }
+
+    void kill(int node) {
+        nodes.get(node).destroyForcibly();
+    }
+
+    /** Returns what brokers and client have used so far. */
+    Usage usage() {
+        return new Usage(
+                System.nanoTime() / 1e9,
+                nodes.stream().mapToDouble(node -> cpuSeconds(node.toHandle())).sum(),
+                cpuSeconds(ProcessHandle.current()));
+    }
+
+    private static double cpuSeconds(ProcessHandle process) {
+        return process.info().totalCpuDuration().orElseThrow().toNanos() / 1e9;
+    }
+
+    /** Returns the resident memory of all nodes. */
+    double rssMb() throws IOException {
+        double kib = 0;
+        for (Process node : nodes) {
+            for (String line : Files.readAllLines(Path.of("/proc", "" + node.pid(), "status"))) {
+                kib += line.startsWith("VmRSS:") ? Long.parseLong(line.replaceAll("\\D", "")) : 0;
+            }
+        }
+        return kib * 1024 / 1e6;
+    }
+
+    @Override
+    public void close() {
+        if (client != null) {
+            client.close();
+        }
+        nodes.forEach(node -> node.destroyForcibly().onExit().join());
+    }
+}

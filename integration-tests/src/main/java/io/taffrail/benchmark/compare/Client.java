@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+
+/** Operations that workloads need, carried out by a product's own Java client. */
+interface Client extends AutoCloseable {
+    /** Maximum number of records from one poll. */
+    int POLL_RECORDS = 1000;
+
+    Duration POLL = Duration.ofMillis(20);
+
+    interface Writer extends AutoCloseable {
+        /**
+         * Sends a record.
+         *
+         * @param done receives the failure, or null after the acknowledgement. May itself be null
+         */
+        void send(int partition, byte[] value, Consumer<Throwable> done);
+
+        void flush();
+
+        @Override
+        void close();
+    }
+
+    interface Reader extends AutoCloseable {
+        /** Passes the next records to a receiver, with their partitions. Returns their number. */
+        int poll(ObjIntConsumer<byte[]> receiver);
+
+        @Override
+        void close();
+    }
+
+    interface Member extends Reader {
+        /** Commits what was polled, without waiting. */
+        void commit(Consumer<Throwable> done);
+    }
+
+    /** Member that reads nothing, and commits ever higher offsets. */
+    interface Committer extends AutoCloseable {
+        /**
+         * Commits an offset and waits, if it owns exactly one partition. Returns whether it did.
+         */
+        boolean commit();
+
+        @Override
+        void close();
+    }
+
+    /** Creates a topic with the given replicas for each partition, the leader first. */
+    void createTopic(String topic, List<List<Integer>> replicas, boolean fsync) throws Exception;
+
+    void deleteTopic(String topic) throws Exception;
+
+    Writer writer(String topic, Load load);
+
+    /** Returns a reader of partition 0, from its start. */
+    Reader reader(String topic);
+
+    Member member(String group, String topic);
+
+    Committer committer(String group, String topic);
+
+    /** Returns the id of the broker that coordinates a group. */
+    int coordinator(String group) throws Exception;
+
+    @Override
+    void close();
+}

@@ -1,0 +1,186 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import io.taffrail.broker.group.Member;
+import java.io.Reader;
+import java.io.Writer;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.CloseOptions;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/** Client of Kafka. */
+final class KafkaDriver implements Client {
+    static final Map<String, Object> CONSUMER =
+            Map.of(
+                    "max.poll.records",
+                    POLL_RECORDS,
+                    "auto.offset.reset",
+                    "earliest",
+                    "enable.auto.commit",
+                    false);
+
+    private final String bootstrap;
+    private final Admin admin;
+
+    KafkaDriver(String bootstrap) {
+        this.bootstrap = bootstrap;
+        this.admin = Admin.create(settings(Map.of()));
+    }
+
+    private Map<String, Object> settings(Map<String, Object> more) {
+        Map<String, Object> all = new HashMap<>(more);
+        all.put("bootstrap.servers", bootstrap);
+        return all;
+    }
+
+    @Override
+    public void createTopic(String topic, List<List<Integer>> replicas, boolean fsync)
+            throws Exception {
+        Map<Integer, List<Integer>> byPartition = new HashMap<>();
+        replicas.forEach(each -> byPartition.put(byPartition.size(), each));
+        admin.createTopics(List.of(new NewTopic(topic, byPartition))).all().get();
+    }
+
+    @Override
+    public void deleteTopic(String topic) throws Exception {
+        admin.deleteTopics(List.of(topic)).all().get();
+    }
+
+    @Override
+    public Writer writer(String topic, Load load) {
+        Map<String, Object> own =
+                Map.of(
+                        "batch.size",
+                        load.batchBytes(),
+                        "linger.ms",
+                        load.lingerMs(),
+                        "compression.type",
+                        load.zstd() ? "zstd" : "none");
+        KafkaProducer<byte[], byte[]> producer =
+                new KafkaProducer<>(
+                        settings(own), new ByteArraySerializer(), new ByteArraySerializer());
+        return new Writer() {
+            @Override
+            public void send(int partition, byte[] value, Consumer<Throwable> done) {
+                var unused =
+                        producer.send(
+                                new ProducerRecord<>(topic, partition, null, value),
+                                done == null ? null : (where, failure) -> done.accept(failure));
+            }
+
+            @Override
+            public void flush() {
+                producer.flush();
+            }
+
+            @Override
+            public void close() {
+                producer.close();
+            }
+        };
+    }
+
+    @Override
+    public Reader reader(String topic) {
+        Polling reader = new Polling(settings(CONSUMER));
+        reader.consumer.assign(List.of(new TopicPartition(topic, 0)));
+        return reader;
+    }
+
+    @Override
+    public Member member(String group, String topic) {
+        return subscribed(group, topic);
+    }
+
+    @Override
+    public Committer committer(String group, String topic) {
+        return subscribed(group, topic);
+    }
+
+    private Polling subscribed(String group, String topic) {
+        Map<String, Object> settings = settings(CONSUMER);
+        settings.put("group.id", group);
+        Polling member = new Polling(settings);
+        member.consumer.subscribe(List.of(topic));
+        return member;
+    }
+
+    private static final class Polling implements Member, Committer {
+        private final KafkaConsumer<byte[], byte[]> consumer;
+        private long committed;
+
+        Polling(Map<String, Object> settings) {
+            consumer =
+                    new KafkaConsumer<>(
+                            settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+        }
+
+        @Override
+        public int poll(ObjIntConsumer<byte[]> receiver) {
+            ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+            for (ConsumerRecord<byte[], byte[]> record : records) {
+                receiver.accept(record.value(), record.partition());
+            }
+            return records.count();
+        }
+
+        @Override
+        public void commit(Consumer<Throwable> done) {
+            consumer.commitAsync((offsets, failure) -> done.accept(failure));
+        }
+
+        @Override
+        public boolean commit() {
+            consumer.pause(consumer.assignment());
+            consumer.poll(Duration.ZERO); // takes part in rebalances
+            if (consumer.assignment().size() != 1) {
+                return false;
+            }
+            try {
+                consumer.commitSync(
+                        Map.of(
+                                consumer.assignment().iterator().next(),
+                                new OffsetAndMetadata(++committed)));
+                return true;
+            } catch (RebalanceInProgressException e) {
+                return false;
+            }
+        }
+
+        @Override
+        public void close() {
+            consumer.close(CloseOptions.timeout(POLL)); // else it waits for its last fetch
+        }
+    }
+
+    @Override
+    public int coordinator(String group) throws Exception {
+        return admin.describeConsumerGroups(List.of(group))
+                .all()
+                .get()
+                .get(group)
+                .coordinator()
+                .id();
+    }
+
+    @Override
+    public void close() {
+        admin.close();
+    }
+}

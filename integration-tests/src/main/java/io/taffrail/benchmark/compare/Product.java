@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.taffrail.cli.node.NodeAddresses;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** Compared log service, with everything in which it runs otherwise than by default. */
+enum Product {
+    TAFFRAIL {
+        @Override
+        Client connect(String bootstrap) {
+            return new TaffrailDriver(bootstrap);
+        }
+
+        @Override
+        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder) {
+            List<String> settings = new ArrayList<>(all.get(id).settings());
+            settings.add("node.id=" + id);
+            settings.add("data.dir=" + folder.resolve("data"));
+            settings.add("controllers=" + list(all, each -> all.get(each).controllerEntry(each)));
+            List<String> command = new ArrayList<>(List.of(System.getProperty(LAUNCHER), "server"));
+            settings.forEach(setting -> command.addAll(List.of("--set", setting)));
+            ProcessBuilder node = new ProcessBuilder(command);
+            node.environment().merge("TAFFRAIL_JAVA_OPTS", HEAP, (own, heap) -> heap + " " + own);
+            return node;
+        }
+
+        @Override
+        String settings() {
+            return "Taffrail: bin/taffrail server with %s; flush=os unless a workload says fsync"
+                    .formatted(
+                            (HEAP + " " + System.getenv().getOrDefault("TAFFRAIL_JAVA_OPTS", ""))
+                                    .strip());
+        }
+    },
+
+    KAFKA {
+        @Override
+        Client connect(String bootstrap) {
+            return new KafkaDriver(bootstrap);
+        }
+
+        @Override
+        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder)
+                throws IOException, InterruptedException {
+            List<String> settings = new ArrayList<>(KAFKA_SETTINGS);
+            settings.add("node.id=" + id);
+            settings.add("log.dirs=" + folder.resolve("data"));
+            settings.add(
+                    "listeners=PLAINTEXT://%s,CONTROLLER://%s"
+                            .formatted(all.get(id).api(), all.get(id).raft()));
+            settings.add("controller.listener.names=CONTROLLER");
+            settings.add(
+                    "controller.quorum.voters="
+                            + list(all, each -> each + "@" + all.get(each).raft()));
+            String file = Files.write(folder.resolve("server.properties"), settings).toString();
+            Process format =
+                    kafka(
+                                    "-XX:TieredStopAtLevel=1",
+                                    "kafka.tools.StorageTool",
+                                    "format",
+                                    "-t",
+                                    "Y29tcGFyaXNvbi0wMDAwMQ",
+                                    "-c",
+                                    file)
+                            .redirectErrorStream(true)
+                            .start();
+            String output = new String(format.getInputStream().readAllBytes(), UTF_8);
+            if (format.waitFor() != 0) {
+                throw new IOException("Kafka cannot format its directory: " + output);
+            }
+            return kafka("kafka.Kafka", file);
+        }
+
+        @Override
+        String settings() {
+            return "Kafka (%s): %s; %s; consumers %s"
+                    .formatted(
+                            Path.of(System.getProperty(KAFKA_JARS)).getFileName(),
+                            String.join(" ", KAFKA_JVM),
+                            String.join(", ", KAFKA_SETTINGS),
+                            new TreeMap<>(KafkaDriver.CONSUMER));
+        }
+    };
+
+    /** System property with the path of {@code bin/taffrail}. */
+    static final String LAUNCHER = "compare.launcher";
+
+    /** System property with the folder of Kafka's jars. */
+    static final String KAFKA_JARS = "compare.kafka";
+
+    private static final String HEAP = "-Xmx1g";
+
+    /** Options that Kafka's start script sets. */
+    private static final List<String> KAFKA_JVM =
+            List.of(
+                    HEAP,
+                    "-Xms1g",
+                    "-XX:+UseG1GC",
+                    "-XX:MaxGCPauseMillis=20",
+                    "-XX:InitiatingHeapOccupancyPercent=35",
+                    "-XX:+ExplicitGCInvokesConcurrent");
+
+    /** The delays are short so that deleted topics do not fill the disk. */
+    private static final List<String> KAFKA_SETTINGS =
+            List.of(
+                    "process.roles=broker,controller",
+                    "auto.create.topics.enable=false",
+                    "log.segment.delete.delay.ms=100",
+                    "log.initial.task.delay.ms=100");
+
+    abstract Client connect(String bootstrap);
+
+    /** Prepares the folder of a node, and returns its command. */
+    abstract ProcessBuilder node(int id, List<NodeAddresses> all, Path folder)
+            throws IOException, InterruptedException;
+
+    abstract String settings();
+
+    private static String list(List<NodeAddresses> all, IntFunction<String> entry) {
+        return IntStream.range(0, all.size()).mapToObj(entry).collect(Collectors.joining(","));
+    }
+
+    private static ProcessBuilder kafka(String... arguments) {
+        List<String> command =
+                new ArrayList<>(List.of(Jvm.java(), "-cp", System.getProperty(KAFKA_JARS) + "/*"));
+        command.addAll(KAFKA_JVM);
+        command.addAll(List.of(arguments));
+        return new ProcessBuilder(command);
+    }
+}

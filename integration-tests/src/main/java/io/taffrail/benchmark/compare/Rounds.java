@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import io.taffrail.benchmark.Samples;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+
+/** Repetition of a measurement until its figure has stopped improving. */
+final class Rounds {
+    private static final double GAIN = 1.05;
+    private static final int MEASURED = 3;
+
+    /** Time after which no more rounds begin. One round of Kafka may wait for a timeout of 45 s. */
+    private static final Duration AT_MOST = Duration.ofSeconds(40);
+
+    private Rounds() {}
+
+    /**
+     * Returns the medians of the first three rounds in a row that gain less than 5 % over the best
+     * round before them.
+     */
+    static Map<Figure, Double> steady(Figure decisive, Callable<Map<Figure, Double>> round)
+            throws Exception {
+        long endNanos = System.nanoTime() + AT_MOST.toNanos();
+        List<Map<Figure, Double>> rounds = new ArrayList<>();
+        double best = 0;
+        int withoutGain = 0;
+        while (withoutGain < MEASURED && System.nanoTime() < endNanos) {
+            Map<Figure, Double> figures = round.call();
+            rounds.add(figures);
+            double score = decisive.score(figures.get(decisive));
+            withoutGain = score > best * GAIN ? 0 : withoutGain + 1;
+            best = withoutGain == 0 ? score : best;
+        }
+        return medians(rounds.subList(Math.max(0, rounds.size() - MEASURED), rounds.size()));
+    }
+
+    private static Map<Figure, Double> medians(List<Map<Figure, Double>> rounds) {
+        Map<Figure, Double> medians = new EnumMap<>(Figure.class);
+        for (Figure figure : rounds.get(0).keySet()) {
+            medians.put(
+                    figure,
+                    new Samples(rounds.stream().map(round -> round.get(figure)).toList()).median());
+        }
+        return medians;
+    }
+}

@@ -1,0 +1,5 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Comparison of Taffrail and Kafka on one machine. {@code docs/benchmarks.md} describes the method.
+ */
+package io.taffrail.benchmark.compare;
