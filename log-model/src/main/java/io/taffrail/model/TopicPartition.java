@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param partition number of the partition, starting at 0
  */
 public record TopicPartition(String topic, TopicId topicId, int partition) {
-    private static final Pattern NAME = Pattern.compile("[a-zA-Z0-9._-]{1,190}");
+    private static final int MAX_NAME_LENGTH = 190;
     private static final Pattern DIRECTORY =
             Pattern.compile("(.+)-(0|[1-9][0-9]{0,9})\\.([0-9a-f-]{36})");
 
@@ -32,7 +32,7 @@ public record TopicPartition(String topic, TopicId topicId, int partition) {
      * @throws IllegalArgumentException if the name is invalid; the message has the rule
      */
     public static void requireTopicName(String topic) {
-        if (!NAME.matcher(topic).matches() || topic.equals(".") || topic.equals("..")) {
+        if (!isName(topic) || topic.equals(".") || topic.equals("..")) {
             throw new IllegalArgumentException(
                     "topic name '"
                             + topic
@@ -63,6 +63,18 @@ public record TopicPartition(String topic, TopicId topicId, int partition) {
      */
     public String directoryName() {
         return topic + "-" + partition + "." + topicId;
+    }
+
+    /** Uses no regular expression, because producers check the name of each record's topic. */
+    private static boolean isName(String topic) {
+        for (int i = 0; i < topic.length(); i++) {
+            char c = topic.charAt(i);
+            boolean letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+            if (!(letter || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-')) {
+                return false;
+            }
+        }
+        return !topic.isEmpty() && topic.length() <= MAX_NAME_LENGTH;
     }
 
     @Override
