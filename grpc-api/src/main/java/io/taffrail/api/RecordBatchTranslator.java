@@ -42,7 +42,7 @@ public final class RecordBatchTranslator {
                         .producerId(batch.getProducerId())
                         .producerEpoch(batch.getProducerEpoch())
                         .baseSequence(batch.getBaseSequence())
-                        .records(batch.getRecords().asReadOnlyByteBuffer());
+                        .records(ArrayView.of(batch.getRecords()));
         if (batch.hasCrc32C()) {
             produced.crc32c(batch.getCrc32C());
         }

@@ -5,7 +5,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
-import io.taffrail.broker.ReceivedMessage;
+import io.taffrail.api.ReceivedMessage;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -4,8 +4,8 @@ package io.taffrail.broker.forward;
 import io.grpc.MethodDescriptor;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.v1.FetchResponse;
-import io.taffrail.broker.ReceivedMessage;
 import java.io.InputStream;
 
 /**

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.produce;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.ExtensionRegistryLite;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.grpc.MethodDescriptor;
-import io.taffrail.broker.ReceivedMessage;
+import io.taffrail.api.ReceivedMessage;
 import java.io.InputStream;
 
 /**
@@ -28,13 +25,9 @@ final class InboundMarshaller<T extends MessageLite>
 
     @Override
     public Inbound<T> parse(InputStream stream) {
-        ByteString raw = ReceivedMessage.read(stream).bytes();
-        CodedInputStream input = raw.newCodedInput();
-        input.enableAliasing(true);
+        ReceivedMessage received = ReceivedMessage.read(stream);
         try {
-            T value = parser.parseFrom(input, ExtensionRegistryLite.getEmptyRegistry());
-            input.checkLastTagWas(0);
-            return new Inbound.Message<>(value, raw);
+            return new Inbound.Message<>(received.parse(parser), received.bytes());
         } catch (InvalidProtocolBufferException e) {
             return new Inbound.Malformed<>(e.getMessage());
         }

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.fetch;
 
-import com.google.protobuf.CodedInputStream;
-import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -33,14 +32,8 @@ final class FetchMethod {
 
         @Override
         public FetchResponse parse(InputStream stream) {
-            if (!(stream instanceof KnownLength)) {
-                return usual.parse(stream);
-            }
             try {
-                byte[] bytes = stream.readNBytes(stream.available());
-                CodedInputStream in = CodedInputStream.newInstance(bytes);
-                in.enableAliasing(true);
-                return FetchResponse.parseFrom(in);
+                return ReceivedMessage.read(stream).parse(FetchResponse.parser());
             } catch (IOException e) {
                 throw Status.INTERNAL
                         .withDescription("the response cannot be parsed")

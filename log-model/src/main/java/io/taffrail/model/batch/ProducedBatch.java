@@ -5,7 +5,10 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.util.OptionalInt;
 
 /**
@@ -26,6 +29,7 @@ public final class ProducedBatch {
     private final int baseSequence;
     private final ByteBuffer records; // not read-only: CRC32C is slower without the array
     private final OptionalInt crc32c;
+    private int bodyCrc; // 0 until it is computed; threads that race compute the same value
 
     private ProducedBatch(Builder builder) {
         compressionId = builder.compressionId == 0 ? Compression.NONE.id() : builder.compressionId;
@@ -167,18 +171,29 @@ public final class ProducedBatch {
     public void writeHeader(ByteBuffer to) {
         int at = to.position();
         writeUnchecked(to, at);
-        RecordBatchLayout.putInt(
-                to,
-                at + RecordBatchLayout.CRC_POSITION,
-                RecordBatchLayout.computeBodyCrc(to, at, records));
+        RecordBatchLayout.putInt(to, at + RecordBatchLayout.CRC_POSITION, computeBodyCrc());
         to.position(at + RecordBatchLayout.HEADER_BYTES);
     }
 
     /** Returns the checksum of the body in its stored layout. */
     int computeBodyCrc() {
-        ByteBuffer header = ByteBuffer.allocate(RecordBatchLayout.HEADER_BYTES);
-        writeUnchecked(header, 0);
-        return RecordBatchLayout.computeBodyCrc(header, 0, records);
+        int crc = bodyCrc;
+        if (crc == 0) {
+            ByteBuffer header = ByteBuffer.allocate(RecordBatchLayout.HEADER_BYTES);
+            writeUnchecked(header, 0);
+            crc = RecordBatchLayout.computeBodyCrc(header, 0, records);
+            bodyCrc = crc;
+        }
+        return crc;
+    }
+
+    /** Writes the records, which follow the header in an entry. */
+    public void writeRecords(OutputStream to) throws IOException {
+        if (records.hasArray()) {
+            to.write(records.array(), records.arrayOffset(), records.remaining());
+        } else {
+            Channels.newChannel(to).write(records());
+        }
     }
 
     private void writeUnchecked(ByteBuffer to, int at) {

@@ -132,6 +132,18 @@ public final class RecordBatchBuilder {
      * @throws IllegalStateException if there is no record
      */
     public ProducedBatch build() {
+        return build(compressed());
+    }
+
+    /**
+     * Returns a batch as {@link #build()} does, but without copying uncompressed records. It is
+     * valid until the next {@link #reset()}.
+     */
+    public ProducedBatch view() {
+        return compression == Compression.NONE ? build(payload.view()) : build();
+    }
+
+    private ProducedBatch build(ByteBuffer records) {
         if (recordCount == 0) {
             throw new IllegalStateException("cannot build a batch without records");
         }
@@ -142,7 +154,7 @@ public final class RecordBatchBuilder {
                 .baseTimestampMs(baseTimestampMs)
                 .maxTimestampMs(maxTimestampMs)
                 .producer(producerId, producerEpoch, baseSequence)
-                .records(compressed())
+                .records(records)
                 .build();
     }
 

@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication.stream;
 
 import io.grpc.MethodDescriptor;
+import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.internal.v1.ReplicateResponse;
-import io.taffrail.broker.ReceivedMessage;
 import java.io.InputStream;
 
 /**

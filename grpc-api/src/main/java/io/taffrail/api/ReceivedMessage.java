@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker;
+package io.taffrail.api;
 
+import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
@@ -43,12 +45,26 @@ public final class ReceivedMessage {
     public static ReceivedMessage read(InputStream stream) {
         try {
             return new ReceivedMessage(
-                    stream instanceof KnownLength
-                            ? stream.readNBytes(stream.available())
-                            : stream.readAllBytes());
+                    stream instanceof KnownLength ? readKnown(stream) : stream.readAllBytes());
         } catch (IOException e) {
             throw unreadable("cannot read a message from the transport", e);
         }
+    }
+
+    private static byte[] readKnown(InputStream stream) throws IOException {
+        byte[] bytes = new byte[stream.available()];
+        ByteStreams.readFully(
+                stream, bytes); // readNBytes(int) would copy twice, in pieces of 8 KiB
+        return bytes;
+    }
+
+    /** Parses the whole message. Its fields of bytes are views of this one. */
+    public <T extends MessageLite> T parse(Parser<T> parser) throws InvalidProtocolBufferException {
+        CodedInputStream input = bytes().newCodedInput(); // only immutable input is not copied
+        input.enableAliasing(true);
+        T value = parser.parseFrom(input);
+        input.checkLastTagWas(0);
+        return value;
     }
 
     /**
