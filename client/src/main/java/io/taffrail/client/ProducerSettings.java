@@ -25,7 +25,7 @@ import java.util.function.Consumer;
  * @param deliveryTimeout time after {@link Producer#send} at which a record fails that is still not
  *     acknowledged; default 2 min
  * @param maxInFlight maximum number of unacknowledged batches for each partition; 1 to 32, default
- *     5
+ *     32. From the sixth on, only full batches are sent
  * @param idempotent whether the cluster recognises records that are sent again, so that each is
  *     stored once and in order; default true
  */
@@ -69,7 +69,7 @@ public record ProducerSettings(
                 Duration.ofSeconds(60),
                 Duration.ofSeconds(30),
                 Duration.ofMinutes(2),
-                5,
+                32,
                 true);
     }
 

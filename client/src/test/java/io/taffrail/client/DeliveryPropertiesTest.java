@@ -38,7 +38,7 @@ class DeliveryPropertiesTest {
             @ForAll long seed,
             @ForAll @IntRange(min = 1, max = 5) int partitions,
             @ForAll @IntRange(min = 1, max = 600) int perPartition,
-            @ForAll @IntRange(min = 1, max = 8) int maxInFlight,
+            @ForAll @IntRange(min = 1, max = 32) int maxInFlight,
             @ForAll Compression compression) {
         Random random = new Random(seed);
         List<List<String>> sent = new ArrayList<>();

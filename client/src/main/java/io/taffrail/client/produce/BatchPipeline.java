@@ -23,6 +23,9 @@ import java.util.OptionalLong;
  * gaps, except where batches failed. Used only on the producer's thread.
  */
 final class BatchPipeline {
+    /** With so many unanswered batches, the open batch keeps growing after its linger time. */
+    private static final int UNFILLED_IN_FLIGHT = 5;
+
     private final PartitionRef partition;
     private final BatchQueue queue;
     private final PartitionWriter writer;
@@ -115,7 +118,8 @@ final class BatchPipeline {
             return false;
         }
         if (again.isEmpty()) {
-            ProducerBatch next = queue.take(now);
+            ProducerBatch next =
+                    unanswered.size() < UNFILLED_IN_FLIGHT ? queue.take(now) : queue.takeFull();
             if (next == null) {
                 return false;
             }
@@ -140,7 +144,7 @@ final class BatchPipeline {
         if (batch.isEncoded()) {
             batch.sequenceAnew(identity, nextSequence);
         } else {
-            context.spareBuilders().accept(batch.encode(identity, nextSequence));
+            batch.encode(identity, nextSequence, context);
         }
         if (context.settings().idempotent()) {
             nextSequence = RecordBatchLayout.sequenceAfter(nextSequence, batch.recordCount());
@@ -178,6 +182,7 @@ final class BatchPipeline {
         if (batch == null) {
             return false;
         }
+        batch.returnBuilder(context);
         if (!batch.isDone()) {
             OptionalLong baseOffset =
                     ack.hasBaseOffset()

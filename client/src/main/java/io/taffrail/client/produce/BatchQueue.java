@@ -4,6 +4,7 @@ package io.taffrail.client.produce;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.model.Clock;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -51,14 +52,14 @@ final class BatchQueue {
      *
      * @throws IllegalArgumentException if no batch can hold the record
      */
-    synchronized Appended append(ProducerRecord record, Delivery delivery, long nowNanos) {
+    synchronized Appended append(ProducerRecord record, Delivery delivery, Clock clock) {
         boolean filled = false;
         if (open != null && open.payloadBytes() + delivery.bufferedBytes() > batchBytes) {
             sealOpen();
             filled = true;
         }
         boolean starts = open == null;
-        appendToOpen(record, delivery, nowNanos);
+        appendToOpen(record, delivery, clock);
         if (open.payloadBytes() >= batchBytes) {
             sealOpen();
             filled = true;
@@ -69,7 +70,7 @@ final class BatchQueue {
         return starts ? Appended.BATCH_STARTED : Appended.NOTHING_NEW;
     }
 
-    private void appendToOpen(ProducerRecord record, Delivery delivery, long nowNanos) {
+    private void appendToOpen(ProducerRecord record, Delivery delivery, Clock clock) {
         if (open != null) {
             try {
                 open.append(record, delivery);
@@ -78,7 +79,7 @@ final class BatchQueue {
                 sealOpen(); // the timestamp is too far from the first one, or the batch has no room
             }
         }
-        ProducerBatch fresh = new ProducerBatch(partition, nowNanos, builders.get());
+        ProducerBatch fresh = new ProducerBatch(partition, clock.nanoTime(), builders.get());
         fresh.append(record, delivery);
         open = fresh;
     }
@@ -103,6 +104,11 @@ final class BatchQueue {
         if (full.isEmpty() && open != null && nowNanos - open.createdNanos() >= lingerNanos) {
             sealOpen();
         }
+        return full.poll();
+    }
+
+    /** Removes and returns the next batch that takes no more records, or null if there is none. */
+    synchronized ProducerBatch takeFull() {
         return full.poll();
     }
 

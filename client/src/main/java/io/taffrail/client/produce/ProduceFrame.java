@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.produce;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
-import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
@@ -13,6 +11,7 @@ import io.taffrail.api.v1.ProduceResponse;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -36,18 +35,22 @@ final class ProduceFrame {
 
     private final byte[] head;
     private final int headBytes;
-    private final ByteString records;
+    private final ProducedBatch batch; // null if there is none
 
-    private ProduceFrame(byte[] head, int headBytes, ByteString records) {
+    private ProduceFrame(byte[] head, int headBytes, ProducedBatch batch) {
         this.head = head;
         this.headBytes = headBytes;
-        this.records = records;
+        this.batch = batch;
+    }
+
+    private int bytes() {
+        return headBytes + (batch == null ? 0 : batch.records().remaining());
     }
 
     /** Encodes a request without batches, for example to open a slot. */
     static ProduceFrame of(ProduceRequest request) {
         byte[] bytes = request.toByteArray();
-        return new ProduceFrame(bytes, bytes.length, ByteString.EMPTY);
+        return new ProduceFrame(bytes, bytes.length, null);
     }
 
     /**
@@ -61,8 +64,7 @@ final class ProduceFrame {
         ByteBuffer buffer = ByteBuffer.wrap(head);
         buffer.position(writeFields(slot, traceparent, head));
         batch.writeHeader(buffer);
-        return new ProduceFrame(
-                head, buffer.position(), UnsafeByteOperations.unsafeWrap(batch.records()));
+        return new ProduceFrame(head, buffer.position(), batch);
     }
 
     private static int writeFields(int slot, String traceparent, byte[] to) {
@@ -103,13 +105,15 @@ final class ProduceFrame {
         @Override
         public int drainTo(OutputStream target) throws IOException {
             target.write(frame.head, 0, frame.headBytes);
-            frame.records.writeTo(target);
-            return frame.headBytes + frame.records.size();
+            if (frame.batch != null) {
+                frame.batch.writeRecords(target);
+            }
+            return frame.bytes();
         }
 
         @Override
         public int available() throws IOException {
-            return rest == null ? frame.headBytes + frame.records.size() : rest.available();
+            return rest == null ? frame.bytes() : rest.available();
         }
 
         @Override
@@ -122,10 +126,11 @@ final class ProduceFrame {
             return rest().read(to, at, length);
         }
 
-        private InputStream rest() {
+        private InputStream rest() throws IOException {
             if (rest == null) {
-                ByteString head = UnsafeByteOperations.unsafeWrap(frame.head, 0, frame.headBytes);
-                rest = new ByteArrayInputStream(head.concat(frame.records).toByteArray());
+                ByteArrayOutputStream whole = new ByteArrayOutputStream(frame.bytes());
+                drainTo(whole);
+                rest = new ByteArrayInputStream(whole.toByteArray());
             }
             return rest;
         }

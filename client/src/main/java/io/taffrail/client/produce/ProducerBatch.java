@@ -24,7 +24,7 @@ final class ProducerBatch {
     private final long createdNanos;
     private final List<Delivery> deliveries;
     private final CompletableFuture<Void> done = new CompletableFuture<>();
-    private RecordBatchBuilder builder; // null after encoding
+    private RecordBatchBuilder builder; // null once the batch does not need its memory
     private ProducedBatch encoded; // null before encoding
     private boolean sequenced;
     private boolean maybeStored;
@@ -112,17 +112,28 @@ final class ProducerBatch {
     }
 
     /**
-     * Compresses the records and sets their sequence. Sequences within an epoch have no gaps.
-     *
-     * @return the builder, which can be used again
+     * Compresses the records and sets their sequence. Sequences within an epoch have no gaps. A
+     * large batch is sent from the memory of its builder. A small one is copied, so that it does
+     * not occupy memory that has grown for a large one.
      */
-    RecordBatchBuilder encode(ProducerIdentity identity, int baseSequence) {
-        check(builder != null, "a batch of %s is encoded twice", partition);
-        RecordBatchBuilder used = builder;
-        encoded = used.producer(identity.id(), identity.epoch(), baseSequence).build();
-        builder = null;
+    void encode(ProducerIdentity identity, int baseSequence, WriterContext context) {
+        check(encoded == null, "a batch of %s is encoded twice", partition);
+        builder.producer(identity.id(), identity.epoch(), baseSequence);
+        if (builder.payloadBytes() >= context.settings().batchBytes() / 2) {
+            encoded = builder.view();
+        } else {
+            encoded = builder.build();
+            returnBuilder(context);
+        }
         sequenced = true;
-        return used;
+    }
+
+    /** Lets another batch use the builder. Called when its memory will not be sent again. */
+    void returnBuilder(WriterContext context) {
+        if (builder != null) {
+            context.spareBuilders().accept(builder);
+            builder = null;
+        }
     }
 
     boolean isEncoded() {
@@ -195,6 +206,10 @@ final class ProducerBatch {
     }
 
     private void giveBack(BufferBudget budget) {
-        budget.giveBack(deliveries.stream().mapToInt(Delivery::bufferedBytes).sum());
+        int bytes = 0;
+        for (Delivery delivery : deliveries) {
+            bytes += delivery.bufferedBytes();
+        }
+        budget.giveBack(bytes);
     }
 }

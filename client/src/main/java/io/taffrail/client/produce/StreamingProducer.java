@@ -125,7 +125,7 @@ public final class StreamingProducer implements Producer {
         Delivery delivery = new Delivery(record.timestampMs().orElseGet(clock::wallMs), bytes);
         BatchQueue.Appended appended;
         try {
-            appended = writer.queue().append(record, delivery, clock.nanoTime());
+            appended = writer.queue().append(record, delivery, clock);
         } catch (IllegalArgumentException e) {
             budget.giveBack(bytes);
             return CompletableFuture.failedFuture(writer.queue().refused(e));
