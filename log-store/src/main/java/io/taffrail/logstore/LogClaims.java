@@ -196,4 +196,9 @@ final class LogClaims {
     void close() throws IOException {
         fsyncedEnd.close();
     }
+
+    /** Returns whether the high watermark is above the stored one. Needs no lock. */
+    boolean hasUnnotedHighWatermark() {
+        return highWatermark > fsyncedEnd.highWatermark();
+    }
 }

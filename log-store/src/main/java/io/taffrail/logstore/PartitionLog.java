@@ -584,7 +584,9 @@ public final class PartitionLog implements AutoCloseable {
      * second.
      */
     public void noteHighWatermark() throws IOException {
-        changingInUpkeep(() -> claims.noteHighWatermark(durableEndOffset()));
+        if (claims.hasUnnotedHighWatermark()) {
+            changingInUpkeep(() -> claims.noteHighWatermark(durableEndOffset()));
+        }
     }
 
     /**

@@ -31,6 +31,9 @@ final class Slices {
     }
 
     int revokeIdle(long idleNanos) {
+        if (open.isEmpty()) {
+            return 0;
+        }
         long now = clock.nanoTime();
         int revoked = 0;
         for (LogSlice slice : open) {

@@ -155,13 +155,21 @@ final class Followers {
      * calls counts as a pause of the leader itself.
      */
     void lookAfter(long logEndOffset, long now) {
-        boolean paused = now - lookedAfterAt > OWN_PAUSE;
-        lookedAfterAt = now;
-        for (FollowerProgress follower : byBroker.values()) {
-            if (paused) {
-                follower.forgive(now);
-            }
-            follower.noteTime(logEndOffset, now);
+        if (now - lookedAfterAt > OWN_PAUSE) {
+            forgive(now);
         }
+        lookedAfterAt = now;
+        byBroker.values().forEach(follower -> follower.noteTime(logEndOffset, now));
+    }
+
+    /** Counts all followers as caught up. */
+    void forgive(long now) {
+        byBroker.values().forEach(follower -> follower.forgive(now));
+    }
+
+    /** Returns whether all followers have acknowledged all records below an offset. */
+    boolean haveAcknowledged(long offset) {
+        return byBroker.values().stream()
+                .allMatch(follower -> follower.acknowledged().orElse(-1) >= offset);
     }
 }

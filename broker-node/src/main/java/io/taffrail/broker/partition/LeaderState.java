@@ -41,6 +41,7 @@ public class LeaderState {
     private PartitionEntry partition;
     private long acknowledged; // by the leader itself
     private long highWatermark;
+    private boolean resting;
     private boolean contradicted; // by a replica, according to the metadata
 
     /** Answer to an open request. */
@@ -147,6 +148,7 @@ public class LeaderState {
 
     /** Returns the progress of the followers that have subscribed in this epoch, by broker. */
     public final List<Standing> standings(long now) {
+        passRest(now);
         return followers.standings(now);
     }
 
@@ -329,7 +331,31 @@ public class LeaderState {
      * calls counts as a pause of the leader itself.
      */
     public final void lookAfter(long logEndOffset, long now) {
+        passRest(now);
+        resting = false;
         followers.lookAfter(logEndOffset, now);
+    }
+
+    /**
+     * Begins a rest if time alone can change nothing: every replica is in sync and has every
+     * record. Returns whether it did. The next call of {@link #lookAfter} ends the rest, and is
+     * needed only after an append or another event.
+     */
+    public final boolean rest(long logEndOffset) {
+        resting =
+                change.isIdle()
+                        && !contradicted
+                        && !partition.recovering()
+                        && inSync() == partition.replicas().size()
+                        && followers.haveAcknowledged(logEndOffset);
+        return resting;
+    }
+
+    /** Keeps the time of a rest from counting as lag. */
+    private void passRest(long now) {
+        if (resting) {
+            followers.forgive(now);
+        }
     }
 
     /**
@@ -339,6 +365,7 @@ public class LeaderState {
      * @param logStartOffset the leader's log start, which replicas must have before they join (P16)
      */
     public final Optional<IsrProposal> takeProposal(long logStartOffset, long now) {
+        passRest(now);
         if (change.isIdle()) {
             beginChange(logStartOffset, now);
         }

@@ -30,6 +30,7 @@ final class LeaderProgress {
     private final PartitionLog log;
     private final Clock clock;
     private final Runnable onCommitted;
+    private final Runnable onEvent;
     private final LeaderState state; // guarded by this
     private boolean over; // guarded by this
     private volatile Marks marks;
@@ -50,13 +51,16 @@ final class LeaderProgress {
      * Begins with the present state of the log.
      *
      * @param onCommitted called after the high watermark moved
+     * @param onEvent called after each event that may end a {@linkplain #rest rest}
      */
     LeaderProgress(
             ReplicaEnvironment environment,
             PartitionLog log,
             PartitionEntry partition,
             ClusterMembers members,
-            Runnable onCommitted) {
+            Runnable onCommitted,
+            Runnable onEvent) {
+        this.onEvent = onEvent;
         this.environment = environment;
         this.log = log;
         this.clock = environment.clock();
@@ -107,6 +111,7 @@ final class LeaderProgress {
                 log.advanceHighWatermark(marks.highWatermark());
             }
         }
+        onEvent.run();
         if (moved) {
             onCommitted.run();
         }
@@ -148,6 +153,11 @@ final class LeaderProgress {
             state.lookAfter(log.logEndOffset(), clock.nanoTime());
         }
         propose();
+    }
+
+    /** Calls {@link LeaderState#rest}. A leadership that is over rests forever. */
+    synchronized boolean rest() {
+        return over || state.rest(log.logEndOffset());
     }
 
     synchronized LeaderState.Opened mayOpen(FollowerOpen open) {

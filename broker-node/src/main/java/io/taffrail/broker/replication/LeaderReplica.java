@@ -22,6 +22,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 
 /**
  * Leadership of this broker over one partition, from the beginning of its leader epoch until {@link
@@ -42,6 +45,9 @@ final class LeaderReplica implements PartitionLeader {
     private final LeaderFollowers followers;
     private final ContradictionWatch contradictions;
     private final ReplicaListeners readers = new ReplicaListeners();
+    private final Consumer<LeaderReplica> onBusy;
+    private final AtomicBoolean busy = new AtomicBoolean(true);
+    private final AtomicInteger deletions = new AtomicInteger(); // in progress
     private volatile int partitionCount;
 
     /** Begins a leader epoch. */
@@ -50,12 +56,16 @@ final class LeaderReplica implements PartitionLeader {
             PartitionLog log,
             PartitionEntry partition,
             int partitionCount,
-            ClusterMembers members) {
+            ClusterMembers members,
+            Consumer<LeaderReplica> onBusy) {
+        this.onBusy = onBusy;
         this.log = log;
         this.clock = environment.clock();
         this.partitionCount = partitionCount;
         epoch = new LeaderEpoch(partition.leaderEpoch());
-        progress = new LeaderProgress(environment, log, partition, members, this::onCommitted);
+        progress =
+                new LeaderProgress(
+                        environment, log, partition, members, this::onCommitted, this::wake);
         logStarts = new LogStartMoves(environment, log, epoch, progress, this::tellAll);
         followers =
                 new LeaderFollowers(
@@ -126,7 +136,11 @@ final class LeaderReplica implements PartitionLeader {
             OptionalLong expectedBaseOffset,
             Acks acks,
             Duration timeout) {
-        return appends.append(batches, expectedBaseOffset, acks, timeout);
+        try {
+            return appends.append(batches, expectedBaseOffset, acks, timeout);
+        } finally {
+            wake();
+        }
     }
 
     @Override
@@ -141,7 +155,11 @@ final class LeaderReplica implements PartitionLeader {
 
     @Override
     public CompletableFuture<DeleteOutcome> deleteRecords(OptionalLong beforeOffset) {
-        return logStarts.deleteRecords(beforeOffset);
+        deletions.incrementAndGet();
+        wake();
+        return logStarts
+                .deleteRecords(beforeOffset)
+                .whenComplete((outcome, thrown) -> deletions.decrementAndGet());
     }
 
     @Override
@@ -212,7 +230,7 @@ final class LeaderReplica implements PartitionLeader {
      * Looks for followers that fell behind, or that hold records which this leader lacks. Must be
      * called regularly.
      */
-    void lookAfterFollowers() {
+    private void lookAfterFollowers() {
         progress.lookAfterFollowers();
         contradictions.look();
     }
@@ -221,7 +239,7 @@ final class LeaderReplica implements PartitionLeader {
      * Fails the requests whose deadline has passed with NOT_COMMITTED_IN_TIME. Must be called
      * regularly.
      */
-    void expireWaiters() {
+    private void expireWaiters() {
         long now = clock.nanoTime();
         appends.expire(now);
         logStarts.expire(now);
@@ -233,6 +251,30 @@ final class LeaderReplica implements PartitionLeader {
             appends.end(why);
             logStarts.end(why);
             tellAll();
+        }
+    }
+
+    /**
+     * Does what depends on time. Called once after the start, and then once soon after each call of
+     * {@code onBusy}. An idle partition therefore costs no time.
+     */
+    void tick() {
+        busy.set(false); // first, so that no event of another thread is missed
+        boolean rests = false;
+        try {
+            expireWaiters();
+            lookAfterFollowers();
+            rests = appends.isEmpty() && deletions.get() == 0 && progress.rest();
+        } finally {
+            if (!rests) {
+                wake();
+            }
+        }
+    }
+
+    private void wake() {
+        if (!busy.get() && busy.compareAndSet(false, true)) {
+            onBusy.accept(this);
         }
     }
 

@@ -120,6 +120,9 @@ final class LogStartMoves {
 
     /** Fails the requests whose deadline has passed with NOT_COMMITTED_IN_TIME. */
     void expire(long now) {
+        if (waiting.size() == 0) {
+            return;
+        }
         waiting.expire(
                 now,
                 LogFailure.of(

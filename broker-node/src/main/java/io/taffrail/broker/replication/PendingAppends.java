@@ -178,7 +178,7 @@ final class PendingAppends {
 
     /** Fails the requests whose deadline has passed with NOT_COMMITTED_IN_TIME. */
     void expire(long now) {
-        if (committed.size() + durable.size() > 0) {
+        if (!isEmpty()) {
             LogFailure late =
                     LogFailure.of(
                             LogError.NOT_COMMITTED_IN_TIME,
@@ -195,5 +195,9 @@ final class PendingAppends {
     void end(LogFailure why) {
         committed.end(why);
         durable.end(why);
+    }
+
+    boolean isEmpty() {
+        return committed.size() + durable.size() == 0;
     }
 }

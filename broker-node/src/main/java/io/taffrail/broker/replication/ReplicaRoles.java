@@ -13,6 +13,8 @@ import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,6 +29,7 @@ final class ReplicaRoles {
 
     private final ReplicaEnvironment environment;
     private final AtomicLong subscriptions = new AtomicLong();
+    private final Queue<LeaderReplica> busy = new ConcurrentLinkedQueue<>();
     private volatile MetadataImage image = MetadataImage.EMPTY;
     private volatile boolean handingOver;
 
@@ -52,6 +55,15 @@ final class ReplicaRoles {
         handingOver = true;
     }
 
+    /**
+     * Calls {@link LeaderReplica#tick} of the leaders that wait for it. Runs on the timer's thread.
+     */
+    void tickBusyLeaders() {
+        for (int left = busy.size(); left > 0; left--) {
+            busy.remove().tick();
+        }
+    }
+
     /** Gives {@code replica} the role that its partition state says. */
     void take(LocalReplica replica, PartitionLog log, TopicImage topic) {
         PartitionEntry entry = replica.entry();
@@ -60,9 +72,16 @@ final class ReplicaRoles {
         }
         replica.resign(movedTo(replica.partition(), entry));
         if (entry.isLedBy(environment.brokerId())) {
-            replica.lead(
+            LeaderReplica leader =
                     new LeaderReplica(
-                            environment, log, entry, topic.partitions().size(), new Members()));
+                            environment,
+                            log,
+                            entry,
+                            topic.partitions().size(),
+                            new Members(),
+                            busy::add);
+            replica.lead(leader);
+            busy.add(leader);
             LOG.debug("leads {} in epoch {}", replica.partition(), entry.leaderEpoch());
         } else if (entry.leader().isPresent()) {
             FollowerReplica follower =

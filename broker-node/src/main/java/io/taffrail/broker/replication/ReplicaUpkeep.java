@@ -25,8 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ReplicaUpkeep implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaUpkeep.class);
-    private static final Duration EXPIRY_INTERVAL = Duration.ofMillis(50);
-    private static final Duration FOLLOWERS_INTERVAL = Duration.ofMillis(100);
+    private static final Duration LEADERS_INTERVAL = Duration.ofMillis(100);
     private static final Duration SLOW_IO_THRESHOLD = Duration.ofSeconds(5); // P10
 
     /**
@@ -79,8 +78,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
         this.retentionClock = retentionClock;
         this.tasks =
                 List.of(
-                        every(EXPIRY_INTERVAL, timer, this::expireWaiters),
-                        every(FOLLOWERS_INTERVAL, timer, this::lookAfterFollowers),
+                        every(LEADERS_INTERVAL, timer, replicas::tickBusyLeaders),
                         every(Duration.ofSeconds(1), timer, this::lookForTrouble),
                         every(
                                 HIGH_WATERMARK_INTERVAL,
@@ -109,15 +107,6 @@ public final class ReplicaUpkeep implements AutoCloseable {
                 };
         return executor.scheduleWithFixedDelay(
                 guarded, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
-    }
-
-    private void expireWaiters() {
-        replicas.all().forEach(replica -> replica.leader().ifPresent(LeaderReplica::expireWaiters));
-    }
-
-    private void lookAfterFollowers() {
-        replicas.all()
-                .forEach(replica -> replica.leader().ifPresent(LeaderReplica::lookAfterFollowers));
     }
 
     private void lookForTrouble() {

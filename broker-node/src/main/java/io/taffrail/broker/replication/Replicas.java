@@ -325,4 +325,9 @@ public final class Replicas {
     private List<PartitionLog> openLogs() {
         return all().stream().flatMap(replica -> replica.log().stream()).toList();
     }
+
+    /** Calls {@link ReplicaRoles#tickBusyLeaders}. */
+    void tickBusyLeaders() {
+        roles.tickBusyLeaders();
+    }
 }

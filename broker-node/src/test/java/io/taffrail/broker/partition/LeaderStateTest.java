@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.model.BrokenInvariantException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -349,5 +350,25 @@ class LeaderStateTest {
             }
             assertThat(twin.highWatermark()).isEqualTo(expected);
         }
+    }
+
+    @Test
+    void restsOnlyWhileEveryReplicaHasEverything() {
+        script.lead(List.of(1, 2, 3), 2, 10, 10).open(2, 10);
+        assertThat(script.state().rest(10)).isFalse();
+        script.open(3, 10);
+        assertThat(script.state().rest(11)).isFalse();
+        assertThat(script.state().rest(10)).isTrue();
+    }
+
+    @Test
+    void aRestDoesNotCountAsLag() {
+        script.lead(List.of(1, 2, 3), 2, 10, 10).open(2, 10).open(3, 10);
+        assertThat(script.state().rest(10)).isTrue();
+        long later = Duration.ofDays(1).toNanos();
+        assertThat(script.state().takeProposal(0, later)).isEmpty();
+        assertThat(script.state().standings(2 * later))
+                .extracting(LeaderState.Standing::behindNanos)
+                .containsOnly(0L);
     }
 }

@@ -321,7 +321,7 @@ class CommitScenarioTest {
         script.append(1, "a");
         script.replicate(2);
         script.clock().advance(Duration.ofMinutes(1));
-        script.broker(1).leader().lookAfterFollowers();
+        script.broker(1).leader().tick();
         assertThat(script.broker(1).proposal()).as("the leader itself was paused").isEmpty();
         script.pass(ReplicationScript.LAG.plusSeconds(1));
         assertThat(script.broker(1).proposal().orElseThrow().isr()).hasSize(2);

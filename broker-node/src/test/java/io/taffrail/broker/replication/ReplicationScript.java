@@ -182,14 +182,13 @@ final class ReplicationScript {
         broker(id).powerCut(PowerCut.DROP_ALL_UNSYNCED);
     }
 
-    /** Lets time pass. Every leader checks every 100 ms for late followers and requests. */
+    /** Lets time pass. Every busy leader checks every 100 ms for late followers and requests. */
     void pass(Duration time) {
         for (long ms = 0; ms < time.toMillis(); ms += 100) {
             clock.advance(Duration.ofMillis(100));
             for (ScriptBroker broker : brokers.values()) {
                 if (broker.leads()) {
-                    broker.leader().expireWaiters();
-                    broker.leader().lookAfterFollowers();
+                    broker.tickBusyLeaders();
                 }
             }
         }

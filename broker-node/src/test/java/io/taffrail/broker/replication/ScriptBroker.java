@@ -264,4 +264,8 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
     public String toString() {
         return "broker " + id;
     }
+
+    void tickBusyLeaders() {
+        replicas.tickBusyLeaders();
+    }
 }
