@@ -107,8 +107,8 @@ public final class SimBroker extends SimNode {
 
     /** Returns the log of its replica, or empty while the process is down or has not opened it. */
     public Optional<PartitionLog> log(PartitionEntry entry) {
-        return isUp()
-                ? broker.flatMap(each -> each.replicas().log(entry.topicId(), entry.partition()))
+        return isUp() && broker.isPresent()
+                ? broker.get().replicas().log(entry.topicId(), entry.partition())
                 : Optional.empty();
     }
 
@@ -137,7 +137,7 @@ public final class SimBroker extends SimNode {
                         machine,
                         clock(),
                         world().network().channelsOf(host(), started),
-                        () -> ServingPath.COPIED,
+                        ServingPath.COPIED,
                         invariants.observed(bug.rules(), this),
                         bug.images(),
                         group.map(present -> present.rules(this))

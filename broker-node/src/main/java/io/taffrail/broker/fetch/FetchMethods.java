@@ -48,8 +48,8 @@ public final class FetchMethods {
     /**
      * Creates the methods with one shared budget.
      *
-     * @param path result of {@link io.taffrail.broker.stream.ServingPathProbe#choosePath}. INJECTED
-     *     works only on a server with this {@linkplain #childAllocator() allocator}
+     * @param path way in which entries reach the network. INJECTED works only on a server with this
+     *     {@linkplain #childAllocator() allocator}
      */
     public FetchMethods(
             FetchEnvironment environment,

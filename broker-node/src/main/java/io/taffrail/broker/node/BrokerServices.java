@@ -32,12 +32,9 @@ import io.taffrail.broker.trace.RequestTraces;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** gRPC services of a broker, for clients and other brokers. */
 final class BrokerServices implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(BrokerServices.class);
 
     private final BrokerSetting setting;
     private final ClusterLinks links;
@@ -130,8 +127,8 @@ final class BrokerServices implements AutoCloseable {
     }
 
     private FetchMethods fetch() {
-        ServingPath servingPath = setting.environment().servingPath().get();
-        LOG.info("entries of the log are sent to the network in mode {}", servingPath);
+        ServingPath servingPath = setting.environment().servingPath();
+
         return new FetchMethods(
                 new FetchEnvironment(
                         setting.brokerId(),

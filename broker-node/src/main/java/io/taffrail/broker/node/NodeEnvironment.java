@@ -8,11 +8,9 @@ import io.taffrail.broker.peer.ChannelFactory;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.storage.Machine;
 import io.taffrail.broker.stream.ServingPath;
-import io.taffrail.broker.stream.ServingPathProbe;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;
-import java.util.function.Supplier;
 
 /**
  * Environment of a node, which simulations replace.
@@ -20,7 +18,7 @@ import java.util.function.Supplier;
  * @param files file system of the data directory; Raft does not use it
  * @param machine locks directories, and knows whether the kernel was restarted
  * @param connections opens connections to other nodes
- * @param servingPath decides how entries of the log reach the network; each broker calls it once
+ * @param servingPath way in which entries of the log reach the network
  * @param rules rules that leaders and followers apply
  * @param images decides which metadata images a broker accepts
  * @param groups rules that coordinators of consumer groups apply
@@ -30,7 +28,7 @@ public record NodeEnvironment(
         Machine machine,
         Clock clock,
         ChannelFactory connections,
-        Supplier<ServingPath> servingPath,
+        ServingPath servingPath,
         ReplicaRules rules,
         ImageRule images,
         CoordinatorRules groups) {
@@ -50,7 +48,7 @@ public record NodeEnvironment(
                 machine,
                 clock,
                 connections,
-                ServingPathProbe::choosePath,
+                ServingPath.INJECTED,
                 ReplicaRules.PROTOCOL,
                 ImageRule.PROTOCOL,
                 CoordinatorRules.PROTOCOL);

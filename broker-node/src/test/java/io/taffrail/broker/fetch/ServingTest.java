@@ -52,8 +52,8 @@ class ServingTest {
     @TempDir private Path directory;
 
     @Test
-    void theSelfTestFindsThatBuffersCanBeInjected() {
-        assertThat(ServingPathProbe.choosePath()).isEqualTo(ServingPath.INJECTED);
+    void thisVersionOfGrpcTakesInjectedBuffers() throws IOException {
+        assertThat(ServingPathProbe.problem()).isEmpty();
     }
 
     @ParameterizedTest

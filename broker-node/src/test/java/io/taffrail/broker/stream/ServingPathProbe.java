@@ -26,17 +26,13 @@ import java.net.InetSocketAddress;
 import java.util.Iterator;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Test of {@link ServingPath#INJECTED} with the installed versions of gRPC and Netty. Sends some
  * responses from a server to a client on loopback, and checks that they arrive intact and without a
- * copy. Another version of gRPC may ask for its buffers in another way. The broker then copies all
- * responses from the start.
+ * copy. Another version of gRPC may ask for its buffers in another way.
  */
 public final class ServingPathProbe {
-    private static final Logger LOG = LoggerFactory.getLogger(ServingPathProbe.class);
 
     /** Sizes below and above the largest capacity that the framer asks for. */
     private static final int[] RECORD_BYTES = {64 << 10, (3 << 20) + 17};
@@ -45,24 +41,8 @@ public final class ServingPathProbe {
 
     private ServingPathProbe() {}
 
-    /** Returns the path that works here, and logs it. */
-    public static ServingPath choosePath() {
-        String why;
-        try {
-            why = problem().orElse("");
-        } catch (IOException | RuntimeException e) {
-            why = e.toString();
-        }
-        ServingPath path = why.isEmpty() ? ServingPath.INJECTED : ServingPath.COPIED;
-        if (why.isEmpty()) {
-            LOG.info("fetch responses are sent without a copy");
-        } else {
-            LOG.info("fetch responses are copied before they are sent: {}", why);
-        }
-        return path;
-    }
-
-    private static Optional<String> problem() throws IOException {
+    /** Returns why responses are damaged or copied, or empty if all is well. */
+    public static Optional<String> problem() throws IOException {
         InjectingAllocator allocator = new InjectingAllocator();
         ByteBudget budget = new ByteBudget(Long.MAX_VALUE, change -> {});
         Server server =
