@@ -85,6 +85,15 @@
     </resources>
     <plugins>
       <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <environmentVariables> <!-- for the nodes that tests of dev-cluster and quickstart start -->
+            <TAFFRAIL_JAVA_OPTS>${test.jvm.compilers} ${test.jvm.thrift}</TAFFRAIL_JAVA_OPTS>
+          </environmentVariables>
+        </configuration>
+      </plugin>
+      <plugin>
         <!-- Class path with which bin/taffrail starts the program. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

@@ -17,6 +17,9 @@ final class JavaCommand {
         List<String> options = new ArrayList<>(List.of(more));
         options.add("-XX:+UseSerialGC");
         options.add("-XX:TieredStopAtLevel=1");
+        options.add("-Xmn32m"); // each page of a larger one costs a page fault
+        options.add("-XX:+UnlockDiagnosticVMOptions");
+        options.add("-XX:-BytecodeVerificationRemote");
         return List.copyOf(options);
     }
 

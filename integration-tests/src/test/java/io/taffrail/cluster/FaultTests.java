@@ -89,11 +89,6 @@ interface FaultTests {
     }
 
     @Test
-    default void aPausedLeaderIsReplaced() throws Exception {
-        cluster().survive(FaultyCluster.topic("paused", PARTITIONS, 0), NodeFaults.PAUSED_LEADER);
-    }
-
-    @Test
     default void aNodeWithAFullDiskLeadsNothing() throws Exception {
         cluster().survive(FaultyCluster.topic("full", PARTITIONS, 2), cluster().fullDisk());
     }

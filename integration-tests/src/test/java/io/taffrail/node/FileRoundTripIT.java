@@ -50,6 +50,7 @@ class FileRoundTripIT {
     }
 
     @Test
+    @Tag("soak")
     void comesOutAfterAKillAndAfterAnOrderlyStop() throws Exception {
         try (NodeProcess node = NodeProcess.start(folder)) {
             Taffrail taffrail = new Taffrail(folder, node.api());

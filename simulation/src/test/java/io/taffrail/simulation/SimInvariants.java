@@ -199,21 +199,18 @@ final class SimInvariants {
                 oldCopies.isEmpty() ? 0 : committedEnd(entry.topicId(), entry.partition());
         for (int id : mayLead) {
             Optional<PartitionLog> held = logOf(entry, brokers.get(id));
-            if (held.filter(log -> log.durableEndOffset() >= everCommitted).isPresent()) {
+            if (held.isEmpty()) {
+                continue;
+            }
+            long end = held.get().durableEndOffset();
+            if (!oldCopies.isEmpty() && end >= everCommitted) {
                 oldCopies.remove(OldCopy.of(entry, id));
             }
-            held.filter(log -> log.durableEndOffset() < now)
-                    .filter(log -> !oldCopies.contains(OldCopy.of(entry, id)))
-                    .ifPresent(
-                            log ->
-                                    violated(
-                                            "I3, I5: %s counts %d as committed, and broker %d has %d: %s"
-                                                    .formatted(
-                                                            leadership,
-                                                            now,
-                                                            id,
-                                                            log.durableEndOffset(),
-                                                            entry)));
+            if (end < now && !oldCopies.contains(OldCopy.of(entry, id))) {
+                violated(
+                        "I3, I5: %s counts %d as committed, and broker %d has %d: %s"
+                                .formatted(leadership, now, id, end, entry));
+            }
         }
     }
 

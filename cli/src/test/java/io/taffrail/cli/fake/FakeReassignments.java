@@ -84,7 +84,9 @@ class FakeReassignments extends AdminServiceGrpc.AdminServiceImplBase {
                 () -> {
                     cluster.changes.add(request);
                     if (!cluster.acceptsChange()) {
-                        throw Status.INTERNAL.withDescription("planned").asRuntimeException();
+                        throw Status.FAILED_PRECONDITION
+                                .withDescription("planned")
+                                .asRuntimeException();
                     }
                     return answer.get();
                 });

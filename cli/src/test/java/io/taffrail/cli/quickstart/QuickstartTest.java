@@ -197,6 +197,7 @@ class QuickstartTest {
         Process quickstart =
                 new ProcessBuilder(
                                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                                "-XX:TieredStopAtLevel=1",
                                 "-cp",
                                 System.getProperty("java.class.path"),
                                 WaitingQuickstart.class.getName(),

@@ -68,6 +68,7 @@ class InterruptedConsumeTest {
     private static Process start(FakeAdminCluster cluster) throws IOException {
         return new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
                         // Otherwise logback reports the several configuration files in the tests'
                         // class path.
                         "-Dlogback.statusListenerClass=ch.qos.logback.core.status.NopStatusListener",

@@ -103,6 +103,7 @@ final class Python {
                         "--quiet",
                         "--disable-pip-version-check",
                         "--no-deps",
+                        "--no-compile",
                         "--only-binary=:all:",
                         "--requirement",
                         requirements)
