@@ -8,6 +8,7 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.model.Clock;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.time.Duration;
@@ -38,7 +39,7 @@ class BatchPipelineTest {
                         fenced -> {});
         BatchPipeline pipeline = new BatchPipeline(PARTITION, queue, null, context);
         Delivery sent = new Delivery(0, 0);
-        assertThat(queue.append(ProducerRecord.of("t", "v"), sent, 0))
+        assertThat(queue.append(ProducerRecord.of("t", "v"), sent, Clock.SYSTEM))
                 .isEqualTo(BatchQueue.Appended.BATCH_FULL);
 
         assertThatThrownBy(() -> pipeline.sendNext(null, 0))
