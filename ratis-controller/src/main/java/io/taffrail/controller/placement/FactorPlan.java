@@ -52,6 +52,21 @@ public record FactorPlan(List<Assignment> assignments, int addedReplicas) {
             }
             assignments.add(new Assignment(partition.topicId(), partition.partition(), target));
         }
+        assignments.replaceAll(each -> evenedOut(each, topic, placer));
         return Optional.of(new FactorPlan(assignments, added));
+    }
+
+    /**
+     * Places the added replicas once more, because the last partitions may all have been on the
+     * emptiest broker already.
+     */
+    private static Assignment evenedOut(
+            Assignment planned, TopicImage topic, ReplicaPlacer placer) {
+        List<Integer> target = new ArrayList<>(planned.brokerIds());
+        int before = topic.partition(planned.partition()).orElseThrow().target().size();
+        for (int i = before; i < target.size(); i++) {
+            target.set(i, placer.reconsider(target, target.get(i)));
+        }
+        return new Assignment(planned.topicId(), planned.partition(), target);
     }
 }

@@ -205,4 +205,19 @@ public final class ReplicaPlacer {
         chosen.get(0).addPreferredLeader();
         return places;
     }
+
+    /**
+     * Returns a better broker for a replica that {@link #next} has placed, or the same one if there
+     * is none.
+     *
+     * @param present brokers that have the partition, including {@code chosen}
+     */
+    int reconsider(Collection<Integer> present, int chosen) {
+        brokers.get(chosen).remove();
+        List<Integer> others = present.stream().filter(id -> id != chosen).toList();
+        int best = successor(others, NO_BROKER).orElseThrow();
+        int kept = replicas(best) < replicas(chosen) ? best : chosen;
+        add(kept);
+        return kept;
+    }
 }

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
@@ -103,5 +104,10 @@ class FactorPlanPropertyTest {
         assertThat(FactorPlan.of(image, topic(image), 4, 3).orElseThrow().assignments()).hasSize(3);
         assertThat(FactorPlan.of(image, topic(image), 2, UNLIMITED).orElseThrow().assignments())
                 .isEmpty();
+    }
+
+    @Example
+    void staysEvenIfTheLastPartitionsAreOnTheEmptiestBroker() {
+        addsReplicasWhereFewAreAndMovesNone(4, 33, -1);
     }
 }
