@@ -48,18 +48,19 @@ final class PlantedBugsSimulationTest {
      */
     private static long knownSeed(PlantedBug bug) {
         return switch (bug) {
-            case STALE_ACKNOWLEDGEMENT -> 31;
-            case BROKER_EPOCH_IGNORED -> 23;
-            case LEADER_EPOCH_IGNORED -> 3;
-            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 14;
-            case COMMITTED_RECORDS_TRUNCATED -> 7;
-            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 3;
+            case STALE_ACKNOWLEDGEMENT -> 102;
+            case BROKER_EPOCH_IGNORED -> 56;
             case MIN_ISR_OF_THE_MAXIMAL_ISR -> 3;
             case DUPLICATE_ANSWERED_EARLY -> 2;
-            case NO_TRUNCATION -> 14;
             case TORN_TAIL_TAKEN_FOR_HARMLESS -> 13;
             case ACKNOWLEDGED_BEFORE_FSYNC -> 3;
-            case NO_FSYNC_AFTER_RECOVERY -> 4;
+            case LEADER_EPOCH_IGNORED -> 27;
+            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> 5;
+            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 45;
+            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 4;
+            case TOMBSTONES_WAIT_FOR_NOBODY -> 6;
+            case COMMITTED_RECORDS_TRUNCATED -> 41;
+            case NO_FSYNC_AFTER_RECOVERY -> 15;
             default -> 1;
         };
     }
