@@ -25,7 +25,7 @@ class SettingsTest {
                                 Duration.ofSeconds(60),
                                 Duration.ofSeconds(30),
                                 Duration.ofMinutes(2),
-                                5,
+                                32,
                                 true));
     }
 

@@ -34,7 +34,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 final class PlainClient implements AutoCloseable {
     private static final long DEADLINE_S = 60;
 
-    private final AtomicInteger topics = new AtomicInteger();
+    private static final AtomicInteger TOPICS = new AtomicInteger(); // clients share a node
     private final ManagedChannel channel;
 
     PlainClient(HostPort address) {
@@ -83,7 +83,7 @@ final class PlainClient implements AutoCloseable {
     }
 
     String create(CreateTopicRequest.Builder request) {
-        String name = "topic-" + topics.incrementAndGet();
+        String name = "topic-" + TOPICS.incrementAndGet();
         var unused = admin().createTopic(request.setTopic(name).build());
         return name;
     }

@@ -8,7 +8,6 @@ import io.taffrail.model.RefusedException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.nio.channels.Channels;
 import java.util.OptionalInt;
 
 /**
@@ -192,7 +191,9 @@ public final class ProducedBatch {
         if (records.hasArray()) {
             to.write(records.array(), records.arrayOffset(), records.remaining());
         } else {
-            Channels.newChannel(to).write(records());
+            byte[] copy = new byte[records.remaining()];
+            records.get(0, copy);
+            to.write(copy);
         }
     }
 
