@@ -82,6 +82,7 @@
     <maven-resources-plugin.version>3.5.0</maven-resources-plugin.version>
     <maven-source-plugin.version>3.4.0</maven-source-plugin.version>
     <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
+    <plexus-compiler.version>2.15.0</plexus-compiler.version> <!-- the newest adapter for Error Prone that Maven 3.8 loads -->
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version> <!-- the newest for Maven 3.8 -->
     <spotless-maven-plugin.version>3.10.4</spotless-maven-plugin.version>
 
@@ -91,47 +92,10 @@
     <test.jvm.compilers>-XX:TieredStopAtLevel=1</test.jvm.compilers>
     <!-- Fewer page faults, and no verification of classes: a fifth less CPU time. Only Linux knows huge pages. -->
     <test.jvm.thrift>-XX:+UseSerialGC -Xmn128m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.thrift>
-    <!-- Test classes that run at a time. Modules whose tests mostly wait for timeouts run more of them. -->
-    <test.forks>2</test.forks>
+    <!-- Test JVMs of a module. Each costs its own warm-up, so only modules that others wait for, or whose tests wait, have more. -->
+    <test.forks>1</test.forks>
     <test.excluded.groups>fuzz,soak</test.excluded.groups>
     <test.groups></test.groups>
-
-    <!-- Checks for libraries that Taffrail does not use. Without them, Error Prone needs a quarter less time. -->
-    <errorprone.unneeded.checks>
-      -Xep:ASTHelpersSuggestions:OFF -Xep:AndroidInjectionBeforeSuper:OFF -Xep:AnnotateFormatMethod:OFF
-      -Xep:AssistedInjectAndInjectOnSameConstructor:OFF -Xep:AsyncCallableReturnsNull:OFF -Xep:AsyncFunctionReturnsNull:OFF
-      -Xep:AutoValueBoxedValues:OFF -Xep:AutoValueBuilderDefaultsInConstructor:OFF -Xep:AutoValueConstructorOrderChecker:OFF
-      -Xep:AutoValueFinalMethods:OFF -Xep:AutoValueImmutableFields:OFF -Xep:AutoValueSubclassLeaked:OFF
-      -Xep:BugPatternNaming:OFF -Xep:BundleDeserializationCast:OFF -Xep:CacheLoaderNull:OFF -Xep:CloseableProvides:OFF
-      -Xep:DaggerProvidesNull:OFF -Xep:DirectInvocationOnMock:OFF -Xep:DoNotMock:OFF -Xep:DoNotMockAutoValue:OFF
-      -Xep:EmptySetMultibindingContributions:OFF -Xep:ExtendingJUnitAssert:OFF -Xep:FloggerArgumentToString:OFF
-      -Xep:FloggerFormatString:OFF -Xep:FloggerLogString:OFF -Xep:FloggerLogVarargs:OFF -Xep:FloggerPerWithoutRateLimit:OFF
-      -Xep:FloggerSplitLogStatement:OFF -Xep:FloggerStringConcatenation:OFF -Xep:FragmentInjection:OFF
-      -Xep:FragmentNotInstantiable:OFF -Xep:FuturesGetCheckedIllegalExceptionType:OFF -Xep:GuiceAssistedInjectScoping:OFF
-      -Xep:GuiceAssistedParameters:OFF -Xep:GuiceInjectOnFinalField:OFF -Xep:GuiceNestedCombine:OFF
-      -Xep:ICCProfileGetInstance:OFF -Xep:InjectInvalidTargetingOnScopingAnnotation:OFF
-      -Xep:InjectMoreThanOneScopeAnnotationOnClass:OFF -Xep:InjectOnBugCheckers:OFF -Xep:InjectOnConstructorOfAbstractClass:OFF
-      -Xep:InjectOnMemberAndConstructor:OFF -Xep:InjectScopeAnnotationOnInterfaceOrAbstractClass:OFF
-      -Xep:InjectedConstructorAnnotations:OFF -Xep:InlineMeInliner:OFF -Xep:InlineMeSuggester:OFF -Xep:InlineMeValidator:OFF
-      -Xep:IsLoggableTagLength:OFF -Xep:JUnit3FloatingPointComparisonWithoutDelta:OFF -Xep:JUnit3TestNotRun:OFF
-      -Xep:JUnit4ClassAnnotationNonStatic:OFF -Xep:JUnit4ClassUsedInJUnit3:OFF -Xep:JUnit4EmptyMethods:OFF
-      -Xep:JUnit4SetUpNotRun:OFF -Xep:JUnit4TearDownNotRun:OFF -Xep:JUnit4TestNotRun:OFF
-      -Xep:JUnit4TestsNotRunWithinEnclosed:OFF -Xep:JUnitParameterMethodNotFound:OFF -Xep:JavaxInjectOnAbstractMethod:OFF
-      -Xep:JavaxInjectOnFinalField:OFF -Xep:JodaConstructors:OFF -Xep:JodaDateTimeConstants:OFF -Xep:JodaDurationWithMillis:OFF
-      -Xep:JodaInstantWithMillis:OFF -Xep:JodaNewPeriod:OFF -Xep:JodaPlusMinusLong:OFF -Xep:JodaTimeConverterManager:OFF
-      -Xep:JodaToSelf:OFF -Xep:JodaWithDurationAddedLong:OFF -Xep:LiteByteStringUtf8:OFF -Xep:LiteEnumValueOf:OFF
-      -Xep:LiteProtoToString:OFF -Xep:MemoizeConstantVisitorStateLookups:OFF -Xep:MisformattedTestData:OFF
-      -Xep:MislabeledAndroidString:OFF -Xep:MisplacedScopeAnnotations:OFF -Xep:MissingRefasterAnnotation:OFF
-      -Xep:MissingTestCall:OFF -Xep:MockIllegalThrows:OFF -Xep:MockNotUsedInProduction:OFF -Xep:MockitoUsage:OFF
-      -Xep:MoreThanOneInjectableConstructor:OFF -Xep:OverlappingQualifierAndScopeAnnotation:OFF
-      -Xep:OverridesGuiceInjectableMethod:OFF -Xep:OverridesJavaxInjectableMethod:OFF -Xep:ParcelableCreator:OFF
-      -Xep:PreferInstanceofOverGetKind:OFF -Xep:PrivateSecurityContractProtoAccess:OFF -Xep:ProtoTruthMixedDescriptors:OFF
-      -Xep:ProvidesMethodOutsideOfModule:OFF -Xep:QualifierOrScopeOnInjectMethod:OFF -Xep:RectIntersectReturnValueIgnored:OFF
-      -Xep:RobolectricShadowDirectlyOn:OFF -Xep:RuleNotRun:OFF -Xep:RxReturnValueIgnored:OFF -Xep:StaticMockMember:OFF
-      -Xep:SwigMemoryLeak:OFF -Xep:TestParametersNotInitialized:OFF -Xep:TheoryButNoTheories:OFF -Xep:TreeToString:OFF
-      -Xep:TruthAssertExpected:OFF -Xep:TruthConstantAsserts:OFF -Xep:TruthGetOrDefault:OFF -Xep:TruthIncompatibleType:OFF
-      -Xep:UnnecessaryMethodInvocationMatcher:OFF -Xep:UseBinds:OFF -Xep:WakelockReleasedDangerously:OFF
-    </errorprone.unneeded.checks>
   </properties>
 
   <dependencyManagement>
@@ -428,16 +392,67 @@
               <arg>-XDcompilePolicy=simple</arg>
               <arg>--should-stop=ifError=FLOW</arg>
               <!-- Error Prone runs inside Maven's JVM: what it may open of the compiler is in .mvn/jvm.config -->
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated-.* ${errorprone.unneeded.checks}</arg>
+              <arg>-XepDisableWarningsInGeneratedCode</arg>
+              <arg>-XepExcludedPaths:.*/target/generated-.*</arg>
+              <!-- Checks for libraries that Taffrail does not use. Without them, Error Prone needs a quarter less time. -->
+              <arg>-Xep:ASTHelpersSuggestions:OFF</arg> <arg>-Xep:AndroidInjectionBeforeSuper:OFF</arg> <arg>-Xep:AnnotateFormatMethod:OFF</arg>
+              <arg>-Xep:AssistedInjectAndInjectOnSameConstructor:OFF</arg> <arg>-Xep:AsyncCallableReturnsNull:OFF</arg>
+              <arg>-Xep:AsyncFunctionReturnsNull:OFF</arg> <arg>-Xep:AutoValueBoxedValues:OFF</arg>
+              <arg>-Xep:AutoValueBuilderDefaultsInConstructor:OFF</arg> <arg>-Xep:AutoValueConstructorOrderChecker:OFF</arg>
+              <arg>-Xep:AutoValueFinalMethods:OFF</arg> <arg>-Xep:AutoValueImmutableFields:OFF</arg> <arg>-Xep:AutoValueSubclassLeaked:OFF</arg>
+              <arg>-Xep:BugPatternNaming:OFF</arg> <arg>-Xep:BundleDeserializationCast:OFF</arg> <arg>-Xep:CacheLoaderNull:OFF</arg>
+              <arg>-Xep:CloseableProvides:OFF</arg> <arg>-Xep:DaggerProvidesNull:OFF</arg> <arg>-Xep:DirectInvocationOnMock:OFF</arg>
+              <arg>-Xep:DoNotMock:OFF</arg> <arg>-Xep:DoNotMockAutoValue:OFF</arg> <arg>-Xep:EmptySetMultibindingContributions:OFF</arg>
+              <arg>-Xep:ExtendingJUnitAssert:OFF</arg> <arg>-Xep:FloggerArgumentToString:OFF</arg> <arg>-Xep:FloggerFormatString:OFF</arg>
+              <arg>-Xep:FloggerLogString:OFF</arg> <arg>-Xep:FloggerLogVarargs:OFF</arg> <arg>-Xep:FloggerPerWithoutRateLimit:OFF</arg>
+              <arg>-Xep:FloggerSplitLogStatement:OFF</arg> <arg>-Xep:FloggerStringConcatenation:OFF</arg> <arg>-Xep:ForOverride:OFF</arg>
+              <arg>-Xep:FragmentInjection:OFF</arg> <arg>-Xep:FragmentNotInstantiable:OFF</arg> <arg>-Xep:FutureTransformAsync:OFF</arg>
+              <arg>-Xep:FuturesGetCheckedIllegalExceptionType:OFF</arg> <arg>-Xep:GuiceAssistedInjectScoping:OFF</arg>
+              <arg>-Xep:GuiceAssistedParameters:OFF</arg> <arg>-Xep:GuiceInjectOnFinalField:OFF</arg> <arg>-Xep:GuiceNestedCombine:OFF</arg>
+              <arg>-Xep:ICCProfileGetInstance:OFF</arg> <arg>-Xep:InjectInvalidTargetingOnScopingAnnotation:OFF</arg>
+              <arg>-Xep:InjectMoreThanOneScopeAnnotationOnClass:OFF</arg> <arg>-Xep:InjectOnBugCheckers:OFF</arg>
+              <arg>-Xep:InjectOnConstructorOfAbstractClass:OFF</arg> <arg>-Xep:InjectOnMemberAndConstructor:OFF</arg>
+              <arg>-Xep:InjectScopeAnnotationOnInterfaceOrAbstractClass:OFF</arg> <arg>-Xep:InjectedConstructorAnnotations:OFF</arg>
+              <arg>-Xep:InlineMeInliner:OFF</arg> <arg>-Xep:InlineMeSuggester:OFF</arg> <arg>-Xep:InlineMeValidator:OFF</arg>
+              <arg>-Xep:IsLoggableTagLength:OFF</arg> <arg>-Xep:JUnit3FloatingPointComparisonWithoutDelta:OFF</arg>
+              <arg>-Xep:JUnit3TestNotRun:OFF</arg> <arg>-Xep:JUnit4ClassAnnotationNonStatic:OFF</arg> <arg>-Xep:JUnit4ClassUsedInJUnit3:OFF</arg>
+              <arg>-Xep:JUnit4EmptyMethods:OFF</arg> <arg>-Xep:JUnit4SetUpNotRun:OFF</arg> <arg>-Xep:JUnit4TearDownNotRun:OFF</arg>
+              <arg>-Xep:JUnit4TestNotRun:OFF</arg> <arg>-Xep:JUnit4TestsNotRunWithinEnclosed:OFF</arg>
+              <arg>-Xep:JUnitParameterMethodNotFound:OFF</arg> <arg>-Xep:JavaxInjectOnAbstractMethod:OFF</arg>
+              <arg>-Xep:JavaxInjectOnFinalField:OFF</arg> <arg>-Xep:JodaConstructors:OFF</arg> <arg>-Xep:JodaDateTimeConstants:OFF</arg>
+              <arg>-Xep:JodaDurationWithMillis:OFF</arg> <arg>-Xep:JodaInstantWithMillis:OFF</arg> <arg>-Xep:JodaNewPeriod:OFF</arg>
+              <arg>-Xep:JodaPlusMinusLong:OFF</arg> <arg>-Xep:JodaTimeConverterManager:OFF</arg> <arg>-Xep:JodaToSelf:OFF</arg>
+              <arg>-Xep:JodaWithDurationAddedLong:OFF</arg> <arg>-Xep:LiteByteStringUtf8:OFF</arg> <arg>-Xep:LiteEnumValueOf:OFF</arg>
+              <arg>-Xep:LiteProtoToString:OFF</arg> <arg>-Xep:MemoizeConstantVisitorStateLookups:OFF</arg> <arg>-Xep:MisformattedTestData:OFF</arg>
+              <arg>-Xep:MislabeledAndroidString:OFF</arg> <arg>-Xep:MisplacedScopeAnnotations:OFF</arg> <arg>-Xep:MissingRefasterAnnotation:OFF</arg>
+              <arg>-Xep:MissingTestCall:OFF</arg> <arg>-Xep:MockIllegalThrows:OFF</arg> <arg>-Xep:MockNotUsedInProduction:OFF</arg>
+              <arg>-Xep:MockitoUsage:OFF</arg> <arg>-Xep:MoreThanOneInjectableConstructor:OFF</arg>
+              <arg>-Xep:OverlappingQualifierAndScopeAnnotation:OFF</arg> <arg>-Xep:OverridesGuiceInjectableMethod:OFF</arg>
+              <arg>-Xep:OverridesJavaxInjectableMethod:OFF</arg> <arg>-Xep:ParcelableCreator:OFF</arg> <arg>-Xep:PreferInstanceofOverGetKind:OFF</arg>
+              <arg>-Xep:PrivateSecurityContractProtoAccess:OFF</arg> <arg>-Xep:ProtoTruthMixedDescriptors:OFF</arg>
+              <arg>-Xep:ProvidesMethodOutsideOfModule:OFF</arg> <arg>-Xep:QualifierOrScopeOnInjectMethod:OFF</arg>
+              <arg>-Xep:RectIntersectReturnValueIgnored:OFF</arg> <arg>-Xep:RestrictedApi:OFF</arg> <arg>-Xep:RobolectricShadowDirectlyOn:OFF</arg>
+              <arg>-Xep:RuleNotRun:OFF</arg> <arg>-Xep:RxReturnValueIgnored:OFF</arg> <arg>-Xep:StaticMockMember:OFF</arg>
+              <arg>-Xep:SwigMemoryLeak:OFF</arg> <arg>-Xep:TestParametersNotInitialized:OFF</arg> <arg>-Xep:TheoryButNoTheories:OFF</arg>
+              <arg>-Xep:TreeToString:OFF</arg> <arg>-Xep:TruthAssertExpected:OFF</arg> <arg>-Xep:TruthConstantAsserts:OFF</arg>
+              <arg>-Xep:TruthGetOrDefault:OFF</arg> <arg>-Xep:TruthIncompatibleType:OFF</arg> <arg>-Xep:UnnecessaryMethodInvocationMatcher:OFF</arg>
+              <arg>-Xep:UseBinds:OFF</arg> <arg>-Xep:WakelockReleasedDangerously:OFF</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-            </annotationProcessorPaths>
+            <!-- Loads Error Prone once. As a plugin of javac, it is loaded and warmed up again for each of 25 compilations. -->
+            <compilerId>javac-with-errorprone</compilerId>
           </configuration>
+          <dependencies>
+            <dependency>
+              <groupId>org.codehaus.plexus</groupId>
+              <artifactId>plexus-compiler-javac-errorprone</artifactId>
+              <version>${plexus-compiler.version}</version>
+            </dependency>
+            <dependency>
+              <groupId>com.google.errorprone</groupId>
+              <artifactId>error_prone_core</artifactId>
+              <version>${errorprone.version}</version>
+            </dependency>
+          </dependencies>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

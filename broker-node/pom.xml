@@ -12,6 +12,10 @@
   <name>Taffrail: broker-node</name>
   <description>The server process: serves partitions, follows the cluster metadata</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>

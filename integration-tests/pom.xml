@@ -116,7 +116,7 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <annotationProcessorPaths combine.children="append">
+          <annotationProcessorPaths>
             <!-- writes the code around each @Benchmark, and the list by which JMH finds it -->
             <path>
               <groupId>org.openjdk.jmh</groupId>

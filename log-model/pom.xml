@@ -12,6 +12,10 @@
   <name>Taffrail: log-model</name>
   <description>Ids, offsets and epochs as values; the batch layout as bytes; codecs; the error table</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>com.github.luben</groupId>
