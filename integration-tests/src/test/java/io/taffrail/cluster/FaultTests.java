@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -98,6 +99,7 @@ interface FaultTests {
      * written, so that such a client repeats nothing that is stored.
      */
     @Test
+    @Tag("soak")
     @Order(LATE + 1)
     default void aRollingRestartStoresEachRecordOnce() throws Exception {
         cluster().createTopic("plain", 0);

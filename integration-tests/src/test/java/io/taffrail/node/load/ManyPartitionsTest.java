@@ -42,6 +42,7 @@ class ManyPartitionsTest {
     }
 
     @Test
+    @Tag("soak")
     void partitionsAreUsableAfterAStopAndACrash() throws IOException {
         use(250);
     }

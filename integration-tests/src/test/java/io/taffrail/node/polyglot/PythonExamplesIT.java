@@ -100,7 +100,7 @@ class PythonExamplesIT {
                 moveCoordinator(client, output.getFileName().toString(), crashed);
             }
             crashed.kill();
-            crashed.start();
+
             awaitMore(read);
             int sent = lines.end();
             assertRead(read, 0, sent);
