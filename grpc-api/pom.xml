@@ -12,6 +12,10 @@
   <name>Taffrail: grpc-api</name>
   <description>The .proto files, generated stubs, and the only proto-model translators</description>
 
+  <properties>
+    <test.forks>2</test.forks>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>

@@ -39,6 +39,7 @@ interface MoveTests {
     }
 
     @Test
+    @Tag("soak")
     @Order(1) // before a group exists, because the plan would move the small partitions of __groups
     default void aNewBrokerGetsItsShareAndIsEmptiedAgain() throws Exception {
         List<List<Integer>> assignments = List.of(List.of(0, 1), List.of(1, 2), List.of(2, 0));

@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.testsupport.BuildSlice;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests that the simulation finds planted bugs. Otherwise a passing simulation would prove nothing.
@@ -66,18 +71,21 @@ final class PlantedBugsSimulationTest {
     }
 
     /** Tests that the faults which are chosen for a bug do not fail a correct cluster. */
+    @Test
+    void oneChoiceOfFaultsIsHarmlessWithoutItsBug() {
+        List<PlantedBug> bugs = withOwnFaults();
+        isNotConvictedWithout(bugs.get(BuildSlice.of(bugs.size())));
+    }
+
+    static List<PlantedBug> withOwnFaults() {
+        return Stream.of(PlantedBug.values())
+                .filter(bug -> !faults(bug).equals(SimFault.accidents()))
+                .toList();
+    }
+
+    @Tag("soak")
     @ParameterizedTest
-    @EnumSource(
-            names = {
-                "SAME_EPOCH_RESTART",
-                "STALE_ACKNOWLEDGEMENT",
-                "BROKER_EPOCH_IGNORED",
-                "LEADER_EPOCH_IGNORED",
-                "ISR_RACES_WITH_MIN_ISR",
-                "STRAYS_OF_AN_OLD_IMAGE_DELETED",
-                "TORN_TAIL_TAKEN_FOR_HARMLESS",
-                "COMMITTED_RECORDS_TRUNCATED"
-            })
+    @MethodSource("withOwnFaults")
     void isNotConvictedWithout(PlantedBug bug) {
         SimRun run = run(1 + BuildSlice.of(SEEDS_WITHOUT_BUG), PlantedBug.NONE, bug);
         assertThat(run.isRight()).describedAs(run.report()).isTrue();
