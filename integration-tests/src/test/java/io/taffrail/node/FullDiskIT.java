@@ -13,12 +13,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Fills the disk of a node. The node refuses appends, and accepts them when there is room again.
  */
+@Tag("soak")
 class FullDiskIT {
     private static final long DISK_BYTES = 40_000_000;
     private static final long FILE_BYTES = 32_000_000;

@@ -82,7 +82,7 @@ final class GroupSimulationTest {
     }
 
     /** Returns the faults among which a bug is looked for. Others would only make it rare. */
-    static Set<SimFault> faults(GroupBug bug) {
+    private static Set<SimFault> faults(GroupBug bug) {
         return switch (bug) {
             case REASSIGNED_BEFORE_RELEASED ->
                     EnumSet.of(

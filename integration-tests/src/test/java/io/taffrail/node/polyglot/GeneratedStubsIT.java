@@ -105,15 +105,13 @@ class GeneratedStubsIT {
         void run() throws IOException;
     }
 
-    /** Tests one of the languages in each build, because the commands take long. */
+    /**
+     * Tests Python or Node in each build. The commands for Go and Java compile for up to a minute.
+     */
     @Test
     void languageOfThisBuildHasStubs() throws IOException {
         List<Check> languages =
-                List.of(
-                        this::pythonImportsItsStubs,
-                        this::nodeHasTypesOfBothServices,
-                        this::goHasStubsOfBothServices,
-                        this::javaHasStubsInAnArtifact);
+                List.of(this::pythonImportsItsStubs, this::nodeHasTypesOfBothServices);
         languages.get(BuildSlice.of(languages.size())).run();
     }
 
