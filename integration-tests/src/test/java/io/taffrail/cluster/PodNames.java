@@ -36,7 +36,10 @@ final class PodNames extends NameResolverProvider implements AutoCloseable {
     private static final int PRIORITY = 9; // above gRPC's own resolver of DNS names
     private static final int FILE_BYTES = 4096;
 
-    /** It warns at each attempt to connect to a pod that has no address, which is expected here. */
+    /**
+     * Logger that warns at each attempt to connect to a pod that has no address, which is expected
+     * here.
+     */
     private static final Logger GRPC = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
     private final Path file;

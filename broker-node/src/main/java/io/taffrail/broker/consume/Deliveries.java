@@ -273,7 +273,7 @@ final class Deliveries implements FetchSlots.Receiver {
                 || failure.filter(known -> known.error().retriable()).isPresent();
     }
 
-    /** Continues at the nearest record that exists, and tells the client about the gap (G9). */
+    /** Continues at the nearest record that exists, and reports the gap to the client (G9). */
     private void skip(Reading reading, LogPosition to, long highWatermark) {
         long expected = reading.next.position().offset();
         GrantedPosition next = reading.next.at(to);

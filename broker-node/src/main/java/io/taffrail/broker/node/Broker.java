@@ -196,7 +196,7 @@ public final class Broker implements AutoCloseable {
         }
     }
 
-    /** Tells the controllers that this broker has stopped. Never fails. */
+    /** Notifies the controllers that this broker has stopped. Never fails. */
     public CompletableFuture<Void> endSession() {
         return membership.endSession();
     }

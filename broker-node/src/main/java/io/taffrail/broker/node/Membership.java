@@ -248,8 +248,8 @@ final class Membership {
     }
 
     /**
-     * Tells the controllers that this broker has stopped. Completes after {@link #END_SESSION} at
-     * the latest, and never fails.
+     * Notifies the controllers that this broker has stopped. Completes after {@link #END_SESSION}
+     * at the latest, and never fails.
      */
     CompletableFuture<Void> endSession() {
         CompletableFuture<Void> ended = session.end();
