@@ -3,10 +3,12 @@ package io.taffrail.model.batch;
 
 import com.github.luben.zstd.RecyclingBufferPool;
 import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdCompressCtx;
 import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
  * Reader and writer of a single Zstandard frame (RFC 8878). The library's stream reads ahead, and
@@ -16,6 +18,13 @@ import java.nio.ByteBuffer;
 final class ZstdFrame {
     private static final int MAGIC = 0xFD2FB528;
     private static final int LEVEL = 3; // the library's own default
+
+    /**
+     * Shortest match, as the level has it for streams. For batches it would take 4, which is slower
+     * and no smaller.
+     */
+    private static final int MIN_MATCH_BYTES = 5;
+
     private static final int MAX_WINDOW_LOG = 23; // 8 MiB, see RFC 8878, 3.1.1.1.2
 
     private static final int SINGLE_SEGMENT = 1 << 5;
@@ -26,9 +35,20 @@ final class ZstdFrame {
     private ZstdFrame() {}
 
     static ByteBuffer compress(ByteBuffer plain) {
-        byte[] bytes = new byte[plain.remaining()];
-        plain.get(plain.position(), bytes);
-        return ByteBuffer.wrap(Zstd.compress(bytes, LEVEL));
+        byte[] frame = new byte[Math.toIntExact(Zstd.compressBound(plain.remaining()))];
+        try (ZstdCompressCtx context = new ZstdCompressCtx()) {
+            int bytes =
+                    context.setLevel(LEVEL)
+                            .setMinMatch(MIN_MATCH_BYTES)
+                            .compressByteArray(
+                                    frame,
+                                    0,
+                                    frame.length,
+                                    plain.array(),
+                                    plain.arrayOffset() + plain.position(),
+                                    plain.remaining());
+            return ByteBuffer.wrap(Arrays.copyOf(frame, bytes));
+        }
     }
 
     static InputStream open(ByteBufferInputStream compressed) throws IOException {
