@@ -10,8 +10,9 @@ import java.time.Duration;
  * @param maxSlots maximum number of open slots in a stream
  * @param maxWaitingBytes maximum size of a stream's requests that are received but not yet in the
  *     log. At the limit, the broker stops reading the stream. One request may exceed it
- * @param largeRequestBytes size from which a worker appends a request. Workers also append all
- *     compressed batches
+ * @param largeRequestBytes size from which a worker appends a request. For a batch of 256 KiB, the
+ *     change of threads would add a quarter to the CPU time. Workers also append all compressed
+ *     batches
  * @param idleInterval maximum time without a response in an open slot
  * @param producerIdTimeout maximum time that InitProducer waits for the active controller
  */
@@ -28,7 +29,7 @@ public record ProduceLimits(
      */
     public static final ProduceLimits DEFAULT =
             new ProduceLimits(
-                    32, 10_000, 8 << 20, 64 << 10, Duration.ofSeconds(30), Duration.ofSeconds(10));
+                    32, 10_000, 8 << 20, 320 << 10, Duration.ofSeconds(30), Duration.ofSeconds(10));
 
     public ProduceLimits {
         require(maxInFlight >= 1, "maxInFlight", maxInFlight, "at least 1");

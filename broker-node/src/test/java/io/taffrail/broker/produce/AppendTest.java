@@ -254,7 +254,14 @@ class AppendTest {
         fixture.worker.shut();
         CompletableFuture<AppendResponse> response =
                 CompletableFuture.supplyAsync(
-                        () -> append(to(newRecord("x".repeat(100_000))).setPartition(0)));
+                        () ->
+                                append(
+                                        to(newRecord(
+                                                        "x"
+                                                                .repeat(
+                                                                        ProduceLimits.DEFAULT
+                                                                                .largeRequestBytes())))
+                                                .setPartition(0)));
         Waiting.until(() -> fixture.worker.heldTasks() == 1);
         assertThat(leader.logEndOffset()).isZero();
         assertThat(append(to(newRecord("small")).setPartition(0)).getPlaces(0).getOffset())

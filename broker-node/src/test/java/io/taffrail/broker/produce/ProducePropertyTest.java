@@ -105,7 +105,7 @@ class ProducePropertyTest {
             if (roll < 40) {
                 send(slot, value(10));
             } else if (roll < 50) {
-                send(slot, value(70_000));
+                send(slot, value(ProduceLimits.DEFAULT.largeRequestBytes()));
             } else if (roll < 70) {
                 String value = value(10);
                 unanswered.get(slot).add(value);

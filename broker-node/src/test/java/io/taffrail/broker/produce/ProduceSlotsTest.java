@@ -94,7 +94,9 @@ class ProduceSlotsTest {
         client.records(1, "uncommitted").records(3, "no leader yet");
         client.opened(1);
 
-        client.open(2, 1).records(2, "x".repeat(100_000)).records(2, "b");
+        client.open(2, 1)
+                .records(2, "x".repeat(ProduceLimits.DEFAULT.largeRequestBytes()))
+                .records(2, "b");
         client.opened(2);
         assertThat(client.ack().getSlot()).isEqualTo(2);
         assertThat(client.ack().getSlot()).isEqualTo(2);

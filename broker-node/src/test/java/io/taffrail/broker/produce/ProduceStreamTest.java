@@ -114,7 +114,7 @@ class ProduceStreamTest {
     @Test
     void keepsTheOrderOfLargeAndSmallRequests() throws Exception {
         FakePartitionLeader leader = fixture.lead(0);
-        String large = "x".repeat(100_000);
+        String large = "x".repeat(ProduceLimits.DEFAULT.largeRequestBytes());
         fixture.worker.shut();
         ProduceClient client = fixture.produce().open(0, 0);
         client.records(0, "a").records(0, large).records(0, "b");
@@ -500,7 +500,7 @@ class ProduceStreamTest {
         FakePartitionLeader leader = fixture.lead(0);
         leader.holdCommits();
         ProduceClient client = fixture.produce().open(0, 0);
-        client.records(0, "a").records(0, "x".repeat(100_000));
+        client.records(0, "a").records(0, "x".repeat(ProduceLimits.DEFAULT.largeRequestBytes()));
         client.halfClose();
         client.opened(0);
         Waiting.until(() -> leader.logEndOffset() == 2);
@@ -543,7 +543,10 @@ class ProduceStreamTest {
         ProduceClient client = fixture.produce().open(0, 0);
         client.opened(0);
         fixture.worker.shut();
-        client.records(0, "a").records(0, "b").records(0, "x".repeat(100_000)).records(0, "c");
+        client.records(0, "a")
+                .records(0, "b")
+                .records(0, "x".repeat(ProduceLimits.DEFAULT.largeRequestBytes()))
+                .records(0, "c");
         Waiting.until(() -> fixture.worker.heldTasks() == 1 && leader.logEndOffset() == 2);
 
         fixture.lifetimes.stop();
