@@ -7,10 +7,12 @@ import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.WeakHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -57,8 +59,10 @@ public final class ReplicaUpkeep implements AutoCloseable {
     private final Replicas replicas;
     private final RetentionClock retentionClock;
     private final List<ScheduledFuture<?>> tasks;
-    private final Map<PartitionLog, Long> scrubbedTo = new ConcurrentHashMap<>();
-    private int scrubTurn; // used by the worker's thread only
+
+    // Used by the worker's thread only.
+    private final Map<PartitionLog, Long> scrubbedTo = new WeakHashMap<>();
+    private Iterator<LocalReplica> toScrub = Collections.emptyIterator();
 
     /**
      * Starts the tasks.
@@ -187,12 +191,13 @@ public final class ReplicaUpkeep implements AutoCloseable {
     }
 
     private void scrubNext() {
-        List<LocalReplica> all = List.copyOf(replicas.all());
-        if (all.isEmpty()) {
+        if (!toScrub.hasNext()) {
+            toScrub = replicas.all().iterator();
+        }
+        if (!toScrub.hasNext()) {
             return;
         }
-        scrubTurn = (scrubTurn + 1) % all.size();
-        all.get(scrubTurn)
+        toScrub.next()
                 .log()
                 .ifPresent(
                         log -> {
@@ -206,7 +211,6 @@ public final class ReplicaUpkeep implements AutoCloseable {
                                 LOG.debug("{}: scrubbing the log failed", log.partition(), e);
                             }
                         });
-        scrubbedTo.keySet().retainAll(all.stream().flatMap(each -> each.log().stream()).toList());
     }
 
     @Override
