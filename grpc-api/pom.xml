@@ -48,7 +48,7 @@
     <dependency>
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty</artifactId>
-      <scope>test</scope>
+      <optional>true</optional> <!-- users of the stubs choose their own transport -->
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

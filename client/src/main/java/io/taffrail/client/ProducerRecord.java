@@ -28,12 +28,12 @@ public final class ProducerRecord {
             byte[] value,
             List<RecordHeader> headers,
             OptionalLong timestampMs) {
-        TopicPartition.requireTopicName(topic);
+
         this.topic = topic;
         this.partition = partition;
         this.key = key;
         this.value = value;
-        this.headers = List.copyOf(headers);
+        this.headers = headers;
         this.timestampMs = timestampMs;
     }
 
@@ -49,6 +49,7 @@ public final class ProducerRecord {
      * @param value null for a tombstone
      */
     public static ProducerRecord of(String topic, byte[] key, byte[] value) {
+        TopicPartition.requireTopicName(topic);
         return new ProducerRecord(
                 topic, OptionalInt.empty(), key, value, List.of(), OptionalLong.empty());
     }
@@ -80,7 +81,7 @@ public final class ProducerRecord {
 
     /** Returns a copy of this record whose headers are replaced by the given ones. */
     public ProducerRecord withHeaders(List<RecordHeader> all) {
-        return new ProducerRecord(topic, partition, key, value, all, timestampMs);
+        return new ProducerRecord(topic, partition, key, value, List.copyOf(all), timestampMs);
     }
 
     /**

@@ -4,6 +4,7 @@ package io.taffrail.broker.peer;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
+import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +23,7 @@ public final class NettyChannelFactory implements ChannelFactory {
 
     @Override
     public ManagedChannel open(HostPort address) {
-        return NettyChannelBuilder.forAddress(address.host(), address.port())
+        return SocketOptions.apply(NettyChannelBuilder.forAddress(address.host(), address.port()))
                 .usePlaintext()
                 .disableRetry() // P14: gRPC must not repeat a lost write on its own
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)

@@ -17,6 +17,7 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.broker.connection.ConnectionLifetimes;
 import io.taffrail.broker.connection.ConnectionLimit;
 import io.taffrail.broker.connection.EndsWithConnection;
@@ -118,7 +119,8 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private NettyServerBuilder transport(HostPort listen, ByteBufAllocator allocator) {
-        return NettyServerBuilder.forAddress(new InetSocketAddress(listen.host(), listen.port()))
+        InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
+        return SocketOptions.apply(NettyServerBuilder.forAddress(address))
                 .directExecutor()
                 .bossEventLoopGroup(eventLoops.acceptor())
                 .workerEventLoopGroup(eventLoops.workers())

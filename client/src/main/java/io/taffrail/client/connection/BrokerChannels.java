@@ -5,6 +5,7 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
+import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
@@ -44,6 +45,7 @@ public final class BrokerChannels implements AutoCloseable {
     private final Map<Key, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<HostPort, Outage> outages = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> heardNanos = new ConcurrentHashMap<>();
+    private final FetchLanes lanes = new FetchLanes();
     private volatile boolean closed;
 
     public BrokerChannels(ClientSettings settings, Clock clock) {
@@ -70,7 +72,7 @@ public final class BrokerChannels implements AutoCloseable {
     }
 
     private ManagedChannel open(HostPort address) {
-        return NettyChannelBuilder.forAddress(address.host(), address.port())
+        return SocketOptions.apply(NettyChannelBuilder.forAddress(address.host(), address.port()))
                 .usePlaintext()
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .directExecutor()
@@ -80,6 +82,10 @@ public final class BrokerChannels implements AutoCloseable {
                 .keepAliveTime(settings.keepAlive().toNanos(), TimeUnit.NANOSECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .build();
+    }
+
+    public FetchLanes lanes() {
+        return lanes;
     }
 
     /** Marks an address as failing. Called when a broker could not be reached. */

@@ -7,6 +7,12 @@ public enum Traffic {
     CONTROL,
     /** Records from producers. */
     PRODUCE,
-    /** Records for consumers. */
-    FETCH
+    /**
+     * Records for consumers. There are several lanes, so that a consumer that catches up does not
+     * delay one at the tail.
+     */
+    FETCH,
+    FETCH_2,
+    FETCH_3,
+    FETCH_4
 }

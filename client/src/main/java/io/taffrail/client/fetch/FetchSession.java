@@ -14,6 +14,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.Route;
+import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
@@ -64,12 +65,14 @@ final class FetchSession implements FetchStream.Listener {
     private final Map<PartitionRef, PartitionReader> readers = new LinkedHashMap<>();
     private final Map<HostPort, FetchStream> streams = new HashMap<>();
     private final Runnable onNews = this::lookForNewLeaders;
+    private final Traffic lane;
     private boolean woken;
     private boolean closed;
 
     FetchSession(ConsumerSettings settings, Connection connection) {
         this.settings = settings;
         this.connection = connection;
+        this.lane = connection.channels().lanes().enter();
         connection.metadata().addListener(onNews);
         connection.later(TICK, this::tick);
     }
@@ -268,7 +271,8 @@ final class FetchSession implements FetchStream.Listener {
         FetchStream stream = streams.get(route.address());
         if (stream == null || stream.hasEnded()) {
             stream =
-                    new FetchStream(route.address(), connection.channels(), this, this::soon, this);
+                    new FetchStream(
+                            route.address(), connection.channels(), lane, this, this::soon, this);
             streams.put(route.address(), stream);
         }
         reader.useSlot(
@@ -483,6 +487,7 @@ final class FetchSession implements FetchStream.Listener {
             return false;
         }
         closed = true;
+        connection.channels().lanes().leave(lane);
         connection.metadata().removeListener(onNews);
         readers.values().forEach(PartitionReader::leaveSlot);
         streams.values().stream().filter(stream -> !stream.hasEnded()).forEach(FetchStream::finish);

@@ -88,6 +88,7 @@ final class FetchStream {
     FetchStream(
             HostPort address,
             BrokerChannels channels,
+            Traffic lane,
             Object lock,
             Executor later,
             Listener listener) {
@@ -98,7 +99,7 @@ final class FetchStream {
                 StreamCall.begin(
                         channels,
                         address,
-                        Traffic.FETCH,
+                        lane,
                         FetchMethod.METHOD,
                         response -> {
                             synchronized (lock) {

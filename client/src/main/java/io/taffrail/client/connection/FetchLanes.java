@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.connection;
+
+import com.google.common.collect.EnumMultiset;
+import com.google.common.collect.Multiset;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.EnumSet;
+
+/** Distribution of a client's consumers over its connections for records. Thread-safe. */
+public final class FetchLanes {
+    private final Multiset<Traffic> consumers = EnumMultiset.create(Traffic.class);
+
+    /** Returns the lane with the fewest consumers, and counts one more. */
+    public synchronized Traffic enter() {
+        Traffic lane =
+                Collections.min(
+                        EnumSet.range(Traffic.FETCH, Traffic.FETCH_4),
+                        Comparator.comparingInt(consumers::count));
+        consumers.add(lane);
+        return lane;
+    }
+
+    /** Called when a consumer of the lane is closed. */
+    public synchronized void leave(Traffic lane) {
+        consumers.remove(lane);
+    }
+}

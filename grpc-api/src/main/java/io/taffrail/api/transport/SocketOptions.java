@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.api.transport;
+
+import io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.WriteBufferWaterMark;
+
+/**
+ * Options of connections that carry records. By default, Netty moves only 64 KiB with each system
+ * call.
+ */
+public final class SocketOptions {
+    /**
+     * Limit of the frames for one write. It costs no memory, because frames are views of queued
+     * messages.
+     */
+    private static final WriteBufferWaterMark WRITES = new WriteBufferWaterMark(512 << 10, 1 << 20);
+
+    /** Sizes of reads. They grow only while a connection fills them. */
+    private static final RecvByteBufAllocator READS =
+            new AdaptiveRecvByteBufAllocator(64, 2048, 256 << 10).maxMessagesPerRead(16);
+
+    private SocketOptions() {}
+
+    /** Sets the options for the connections that a server accepts. */
+    public static NettyServerBuilder apply(NettyServerBuilder server) {
+        return server.withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITES)
+                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, READS);
+    }
+
+    /**
+     * Sets the options of a channel. gRPC's own pool has small chunks, which it frees and allocates
+     * all the time.
+     */
+    public static NettyChannelBuilder apply(NettyChannelBuilder channel) {
+        return channel.withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITES)
+                .withOption(ChannelOption.RECVBUF_ALLOCATOR, READS)
+                .withOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT);
+    }
+}
