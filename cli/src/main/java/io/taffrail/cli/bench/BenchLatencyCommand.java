@@ -44,6 +44,8 @@ import picocli.CommandLine.Spec;
 final class BenchLatencyCommand implements Callable<Integer> {
     private static final Duration LAST_RECORDS_WITHIN = Duration.ofSeconds(30);
 
+    private static final long WARM_UP_RATE = 3000;
+
     private final Streams streams;
     private final Connection connection;
 
@@ -71,6 +73,16 @@ final class BenchLatencyCommand implements Callable<Integer> {
             description = "Send N records per second. Default: ${DEFAULT-VALUE}.")
     private long rate;
 
+    @Option(
+            names = "--warm-up",
+            paramLabel = "N",
+            defaultValue = "30000",
+            description =
+                    "First send N records that are not measured, "
+                            + WARM_UP_RATE
+                            + " per second, so that Java compiles its code. Default: ${DEFAULT-VALUE}.")
+    private long warmUp;
+
     BenchLatencyCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -82,6 +94,9 @@ final class BenchLatencyCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--records and --rate must be at least 1");
         }
+        if (warmUp < 0) {
+            throw new ParameterException(spec.commandLine(), "--warm-up must not be negative");
+        }
         int recordBytes = options.recordBytes(StampedValues.STAMP_BYTES);
         // Reject wrong options before the topic is created.
         ProducerSettings settings = options.settings();
@@ -91,14 +106,18 @@ final class BenchLatencyCommand implements Callable<Integer> {
                     Consumer consumer = client.newConsumer()) {
                 consumer.endOffsets(partitions)
                         .forEach((ref, end) -> consumer.assign(ref, StartFrom.offset(end)));
-                Figures figures = measure(producer, consumer, recordBytes, partitions.size());
+                if (warmUp > 0) {
+                    measure(producer, consumer, recordBytes, warmUp, WARM_UP_RATE);
+                }
+                Figures figures = measure(producer, consumer, recordBytes, records, rate);
                 output.show(figures, streams.out());
             }
         }
         return ExitCode.OK;
     }
 
-    private Figures measure(Producer producer, Consumer consumer, int recordBytes, int partitions)
+    private Figures measure(
+            Producer producer, Consumer consumer, int recordBytes, long records, long rate)
             throws IOException, InterruptedException {
         long run = ThreadLocalRandom.current().nextLong();
         TailReader tail = new TailReader(consumer, run, records);
@@ -107,19 +126,24 @@ final class BenchLatencyCommand implements Callable<Integer> {
         reading.start();
         OptionalDouble cpuBefore = serverCpu.seconds();
         long started = System.nanoTime();
-        Latency acknowledged = send(producer, new StampedValues(run, recordBytes));
+        Latency acknowledged = send(producer, new StampedValues(run, recordBytes), records, rate);
         reading.join(LAST_RECORDS_WITHIN.toMillis());
         long nanos = System.nanoTime() - started;
         OptionalDouble cpuSeconds = serverCpu.since(cpuBefore, streams);
         tail.stop();
         reading.join();
-        requireAllSeen(tail);
+        requireAllSeen(tail, records);
         Map<String, Histogram> latencies = new LinkedHashMap<>();
         latencies.put("acknowledged", acknowledged.histogram());
         latencies.put("consumed", tail.latency().histogram());
         return new Figures(
                 "latency",
-                options.text() + ", partitions " + partitions + ", rate " + rate + "/s",
+                options.text()
+                        + ", partitions "
+                        + consumer.assignment().size()
+                        + ", rate "
+                        + rate
+                        + "/s",
                 records,
                 records * recordBytes,
                 nanos,
@@ -128,7 +152,7 @@ final class BenchLatencyCommand implements Callable<Integer> {
     }
 
     /** Sends each record when it is due, and waits until all are acknowledged. */
-    private Latency send(Producer producer, StampedValues values)
+    private Latency send(Producer producer, StampedValues values, long records, long rate)
             throws IOException, InterruptedException {
         Latency latency = new Latency();
         Answers answers = new Answers(producer);
@@ -156,7 +180,8 @@ final class BenchLatencyCommand implements Callable<Integer> {
         }
     }
 
-    private void requireAllSeen(TailReader tail) throws CommandFailedException {
+    private static void requireAllSeen(TailReader tail, long records)
+            throws CommandFailedException {
         if (tail.failure().isPresent()) {
             throw tail.failure().get();
         }

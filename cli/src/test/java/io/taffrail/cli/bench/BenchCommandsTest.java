@@ -62,12 +62,23 @@ class BenchCommandsTest {
 
     @Test
     void latencyCountsEveryRecordBothWays() throws IOException {
-        JsonNode figures = json("latency", "--records", 200, "--rate", 2000, "--topic", "tail");
+        JsonNode figures =
+                json(
+                        "latency",
+                        "--records",
+                        200,
+                        "--rate",
+                        2000,
+                        "--warm-up",
+                        50,
+                        "--topic",
+                        "tail");
 
         assertThat(figures.get("latencyMicros").get("acknowledged").get("max").asLong())
                 .isPositive();
         assertThat(figures.get("latencyMicros").get("consumed").get("max").asLong()).isPositive();
-        assertThat(cluster.records("tail", 0)).isEqualTo(200);
+        assertThat(figures.get("records").asLong()).isEqualTo(200);
+        assertThat(cluster.records("tail", 0)).isEqualTo(250);
     }
 
     @Test
