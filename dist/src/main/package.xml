@@ -15,6 +15,11 @@
       <fileMode>0755</fileMode>
     </file>
     <file>
+      <source>../bin/taffrail-train</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
+    <file>
       <source>../LICENSE</source>
       <fileMode>0644</fileMode>
     </file>

@@ -138,4 +138,20 @@ class PackageIT {
                 .filter(line -> line.contains(directory.toString()))
                 .toList();
     }
+
+    @Test
+    @Tag("soak")
+    void serverLoadsItsClassesFromTheCacheAfterTraining() throws IOException {
+        Command.of(home.resolve("bin/taffrail-train"))
+                .with("JAVA_HOME", System.getProperty("java.home"))
+                .run()
+                .requireDone();
+
+        assertThat(
+                        taffrail(home, "server", "--help")
+                                .with("TAFFRAIL_JAVA_OPTS", "-Xlog:class+load")
+                                .run()
+                                .requireDone())
+                .contains("io.taffrail.cli.Main source: shared objects file");
+    }
 }
