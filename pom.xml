@@ -68,6 +68,7 @@
     <snappy.version>1.1.10.12</snappy.version>
     <zstd.version>1.5.7-28</zstd.version>
 
+    <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version> <!-- the newest for Maven 3.8 -->
     <license-maven-plugin.version>2.7.1</license-maven-plugin.version>
     <maven-assembly-plugin.version>3.8.0</maven-assembly-plugin.version>
     <maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>

@@ -76,7 +76,7 @@ case $command in
         ;;
     compare)
         [[ -f $class_path_file && -z $(find "$root"/*/src/main -newer "$class_path_file" -print -quit) ]] || build
-        "$root/bin/taffrail" version >&2 # builds what the launcher lacks, before any time is measured
+        "$root/bin/taffrail-train" # also builds what the launcher lacks, before any time is measured
         kafka=$(kafka_jars)
         # shellcheck disable=SC2046,SC2086
         exec "$java" -Xms2g -Xmx2g $(jvm_args) -Dcompare.launcher="$root/bin/taffrail" -Dcompare.kafka="$kafka" ${JAVA_ARGS:-} \

@@ -37,7 +37,7 @@ enum Product {
 
         @Override
         String settings() {
-            return "Taffrail: bin/taffrail server with %s; flush=os unless a workload says fsync"
+            return "Taffrail: bin/taffrail server after bin/taffrail-train, with %s; flush=os unless a workload says fsync"
                     .formatted(
                             (HEAP + " " + System.getenv().getOrDefault("TAFFRAIL_JAVA_OPTS", ""))
                                     .strip());

@@ -17,11 +17,14 @@ final class Rounds {
     /** Time after which no more rounds begin. One round of Kafka may wait for a timeout of 45 s. */
     private static final Duration AT_MOST = Duration.ofSeconds(40);
 
+    /** Shortest time without a gain, because short rounds can all fall into one compilation. */
+    private static final Duration AT_LEAST = Duration.ofSeconds(3);
+
     private Rounds() {}
 
     /**
-     * Returns the medians of the first three rounds in a row that gain less than 5 % over the best
-     * round before them.
+     * Runs rounds until three in a row, and three seconds, gain less than 5 % over the best round
+     * before them. Returns the medians of the last three.
      */
     static Map<Figure, Double> steady(Figure decisive, Callable<Map<Figure, Double>> round)
             throws Exception {
@@ -29,12 +32,17 @@ final class Rounds {
         List<Map<Figure, Double>> rounds = new ArrayList<>();
         double best = 0;
         int withoutGain = 0;
-        while (withoutGain < MEASURED && System.nanoTime() < endNanos) {
+        long gainNanos = System.nanoTime();
+        while ((withoutGain < MEASURED || System.nanoTime() - gainNanos < AT_LEAST.toNanos())
+                && System.nanoTime() < endNanos) {
             Map<Figure, Double> figures = round.call();
             rounds.add(figures);
             double score = decisive.score(figures.get(decisive));
             withoutGain = score > best * GAIN ? 0 : withoutGain + 1;
-            best = withoutGain == 0 ? score : best;
+            if (withoutGain == 0) {
+                best = score;
+                gainNanos = System.nanoTime();
+            }
         }
         return medians(rounds.subList(Math.max(0, rounds.size() - MEASURED), rounds.size()));
     }
