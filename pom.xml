@@ -41,6 +41,7 @@
     <!-- Every version of every library and tool is in this block and nowhere else. -->
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
+    <bouncycastle.version>1.87</bouncycastle.version> <!-- issues the certificates of dev-cluster -->
     <buf.version>1.75.0</buf.version> <!-- an npm package; checks the .proto files -->
     <errorprone.version>2.42.0</errorprone.version> <!-- the newest that runs on JDK 17 -->
     <google-java-format.version>1.28.0</google-java-format.version> <!-- the newest that runs on JDK 17 -->
@@ -58,6 +59,7 @@
     <logback.version>1.6.6</logback.version>
     <lz4.version>1.13.0</lz4.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <nimbus.version>10.10</nimbus.version>
     <opentelemetry.version>1.69.0</opentelemetry.version>
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
@@ -65,7 +67,9 @@
     <protobuf.version>4.36.2</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <snakeyaml.version>2.5</snakeyaml.version> <!-- as Jackson needs it -->
     <snappy.version>1.1.10.12</snappy.version>
+    <tcnative.version>2.0.86.Final</tcnative.version>
     <zstd.version>1.5.7-28</zstd.version>
 
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version> <!-- the newest for Maven 3.8 -->
@@ -300,6 +304,26 @@
         <groupId>io.kubernetes</groupId>
         <artifactId>client-java-api</artifactId>
         <version>${kubernetes-client.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-tcnative-boringssl-static</artifactId>
+        <version>${tcnative.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.yaml</groupId>
+        <artifactId>snakeyaml</artifactId>
+        <version>${snakeyaml.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>

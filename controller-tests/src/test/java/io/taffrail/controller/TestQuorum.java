@@ -66,7 +66,8 @@ final class TestQuorum implements AutoCloseable {
                                     base.clock(),
                                     base.connections(),
                                     TestSettings.home(clusterId::set),
-                                    death::complete));
+                                    death::complete,
+                                    Optional.empty()));
             api = addresses.get(settings.nodeId()).apiAddress();
             NettyServerBuilder builder =
                     NettyServerBuilder.forAddress(new InetSocketAddress(api.host(), api.port()));

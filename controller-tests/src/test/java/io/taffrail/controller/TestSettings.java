@@ -28,7 +28,8 @@ public final class TestSettings {
                                 .usePlaintext()
                                 .build(),
                 home(clusterId -> {}),
-                onDeath);
+                onDeath,
+                Optional.empty());
     }
 
     /** Returns a storage that passes on the cluster's id, and keeps nothing. */

@@ -21,6 +21,8 @@ public final class CanonicalCodes {
             case ALREADY_EXISTS -> Status.Code.ALREADY_EXISTS;
             case RESOURCE_EXHAUSTED -> Status.Code.RESOURCE_EXHAUSTED;
             case DATA_LOSS -> Status.Code.DATA_LOSS;
+            case UNAUTHENTICATED -> Status.Code.UNAUTHENTICATED;
+            case PERMISSION_DENIED -> Status.Code.PERMISSION_DENIED;
         };
     }
 
@@ -39,14 +41,9 @@ public final class CanonicalCodes {
             case ALREADY_EXISTS -> Optional.of(CanonicalCode.ALREADY_EXISTS);
             case RESOURCE_EXHAUSTED -> Optional.of(CanonicalCode.RESOURCE_EXHAUSTED);
             case DATA_LOSS -> Optional.of(CanonicalCode.DATA_LOSS);
-            case OK,
-                    CANCELLED,
-                    UNKNOWN,
-                    PERMISSION_DENIED,
-                    UNIMPLEMENTED,
-                    INTERNAL,
-                    UNAUTHENTICATED ->
-                    Optional.empty();
+            case UNAUTHENTICATED -> Optional.of(CanonicalCode.UNAUTHENTICATED);
+            case PERMISSION_DENIED -> Optional.of(CanonicalCode.PERMISSION_DENIED);
+            case OK, CANCELLED, UNKNOWN, UNIMPLEMENTED, INTERNAL -> Optional.empty();
         };
     }
 }

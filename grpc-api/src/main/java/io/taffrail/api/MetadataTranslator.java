@@ -44,6 +44,8 @@ public final class MetadataTranslator {
             MoveThrottle.Builder throttle = MoveThrottle.newBuilder();
             changed.bytesPerSecond().ifPresent(throttle::setBytesPerSecond);
             proto.setMoveThrottle(throttle);
+        } else if (change instanceof MetadataChange.AccessChanged changed) {
+            proto.setAccess(AccessTranslator.toProto(changed.change()));
         }
         return proto.build();
     }
@@ -99,6 +101,8 @@ public final class MetadataTranslator {
             case FEATURE_LEVEL -> new MetadataChange.FeatureLevelChanged(proto.getFeatureLevel());
             case MOVE_THROTTLE ->
                     new MetadataChange.MoveThrottleChanged(throttle(proto.getMoveThrottle()));
+            case ACCESS ->
+                    new MetadataChange.AccessChanged(AccessTranslator.toModel(proto.getAccess()));
             case CHANGE_NOT_SET -> null;
         };
     }

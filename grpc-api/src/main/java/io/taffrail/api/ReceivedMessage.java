@@ -12,6 +12,7 @@ import com.google.protobuf.WireFormat;
 import io.grpc.KnownLength;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -43,6 +44,9 @@ public final class ReceivedMessage {
      * @throws StatusRuntimeException if that fails; it ends the call
      */
     public static ReceivedMessage read(InputStream stream) {
+        if (stream instanceof Again again) {
+            return again.message;
+        }
         try {
             return new ReceivedMessage(
                     stream instanceof KnownLength ? readKnown(stream) : stream.readAllBytes());
@@ -56,6 +60,23 @@ public final class ReceivedMessage {
         ByteStreams.readFully(
                 stream, bytes); // readNBytes(int) would copy twice, in pieces of 8 KiB
         return bytes;
+    }
+
+    /**
+     * Returns the bytes as a stream for a marshaller. {@link #read} takes them from it without a
+     * copy.
+     */
+    public InputStream asStream() {
+        return new Again(this);
+    }
+
+    private static final class Again extends ByteArrayInputStream implements KnownLength {
+        private final ReceivedMessage message;
+
+        Again(ReceivedMessage message) {
+            super(message.bytes);
+            this.message = message;
+        }
     }
 
     /** Parses the whole message. Its fields of bytes are views of this one. */

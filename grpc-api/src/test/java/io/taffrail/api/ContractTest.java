@@ -107,7 +107,10 @@ class ContractTest {
                         "AddController",
                         "RemoveController",
                         "TransferControllerLeadership",
-                        "FinalizeFeatureLevel");
+                        "FinalizeFeatureLevel",
+                        "AlterAccess",
+                        "DescribeAccess",
+                        "CheckAccess");
     }
 
     @Test

@@ -33,8 +33,8 @@ public enum LogError {
     /** This broker is stopping. Reopen the stream at another broker. */
     SHUTTING_DOWN(UNAVAILABLE, MAYBE_WRITTEN, true, "leader_id", "leader_address", "leader_epoch"),
     /**
-     * The broker ended the stream between two responses, because leadership moved or the connection
-     * is old. Reopen the stream at once.
+     * The broker ended the stream between two responses, because leadership moved, the connection
+     * is old, the token expired or permissions changed. Reopen the stream at once.
      */
     RECONNECT(UNAVAILABLE, MAYBE_WRITTEN, true, "leader_id", "leader_address", "leader_epoch"),
     /** The ISR is smaller than the effective min ISR. Nothing was written. Retry after a delay. */
@@ -100,8 +100,11 @@ public enum LogError {
      * Retry after the delay in the answer.
      */
     DISK_FULL(RESOURCE_EXHAUSTED, NOT_WRITTEN, true),
-    /** The client exceeds its quota. Retry after the delay in the answer. */
-    QUOTA_EXCEEDED(RESOURCE_EXHAUSTED, NOT_WRITTEN, true),
+    /**
+     * The quota would delay the request by more than 30 s. This ends the whole call, so earlier
+     * requests on the same stream may stay unanswered. Retry after the delay in the answer.
+     */
+    QUOTA_EXCEEDED(RESOURCE_EXHAUSTED, MAYBE_WRITTEN, true),
     /** The broker has reached one of its limits. Retry after the delay in the answer. */
     OVERLOADED(RESOURCE_EXHAUSTED, NOT_WRITTEN, true),
     /**
@@ -142,6 +145,17 @@ public enum LogError {
     /** The consumer group does not exist. */
     UNKNOWN_GROUP(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
 
+    // Errors of secured clusters
+
+    /** The call has no valid certificate or token. The message says what is wrong. */
+    BAD_CREDENTIALS(CanonicalCode.UNAUTHENTICATED, NOT_WRITTEN, false),
+
+    /**
+     * No rule gives the principal the permission. If it was revoked during the call, earlier
+     * requests may stay unanswered.
+     */
+    ACCESS_DENIED(CanonicalCode.PERMISSION_DENIED, MAYBE_WRITTEN, false, "principal", "permission"),
+
     // Errors without a reason of their own. Clients receive the status code, but no ErrorInfo.
 
     /** The request breaks a rule of the API, and the message names the field. Fix the client. */
@@ -162,7 +176,9 @@ public enum LogError {
         NOT_FOUND,
         ALREADY_EXISTS,
         RESOURCE_EXHAUSTED,
-        DATA_LOSS
+        DATA_LOSS,
+        UNAUTHENTICATED,
+        PERMISSION_DENIED
     }
 
     /** Effects that a write may have had before the error. */

@@ -3,6 +3,7 @@ package io.taffrail.controller;
 
 import io.taffrail.controller.membership.PeerConnections;
 import io.taffrail.model.Clock;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -14,6 +15,11 @@ import java.util.function.Consumer;
  * @param onDeath called at most once, on any thread, if the controller cannot continue. The process
  *     should then end, because a node without its controller looks alive but is not. Never called
  *     after the controller is closed
+ * @param tls TLS between the controllers; empty for none
  */
 public record ControllerEnvironment(
-        Clock clock, PeerConnections connections, ClusterHome home, Consumer<String> onDeath) {}
+        Clock clock,
+        PeerConnections connections,
+        ClusterHome home,
+        Consumer<String> onDeath,
+        Optional<RaftTls> tls) {}

@@ -183,7 +183,7 @@ public final class ControllerNode implements AutoCloseable {
                                 directory,
                                 new MemberNews(
                                         controller.events(), this::storeLevel, this::leaveGroup))
-                        .start(formation, known);
+                        .start(formation, known, environment.tls());
         RemovalCheck removal =
                 new RemovalCheck(formation.self(), environment.connections(), raft::leave);
         MemberUpkeep upkeep =

@@ -10,6 +10,7 @@ import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.model.cluster.DirectoryId;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -87,7 +88,8 @@ class FollowerTest {
         RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), FOLLOWER);
         directory.open();
         directory.store(formation);
-        return new RaftStart(settings, directory, new RecordedEvents()).start(formation, List.of());
+        return new RaftStart(settings, directory, new RecordedEvents())
+                .start(formation, List.of(), Optional.empty());
     }
 
     private StreamObserver<AppendEntriesReplyProto> replies() {

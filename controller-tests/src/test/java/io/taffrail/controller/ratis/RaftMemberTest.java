@@ -67,7 +67,8 @@ class RaftMemberTest {
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        return new RaftStart(settings, directory, events).start(formation, List.of());
+        return new RaftStart(settings, directory, events)
+                .start(formation, List.of(), Optional.empty());
     }
 
     private RaftMember start(ControllerSettings settings) throws Exception {

@@ -76,7 +76,7 @@ class RaftPowerCutTest {
         RecordedEvents events = new RecordedEvents();
         RaftMember member =
                 new RaftStart(settings, directory, events, disk)
-                        .start(found.orElseThrow(), List.of());
+                        .start(found.orElseThrow(), List.of(), Optional.empty());
         if (others.length == 0) {
             assertThat(events.ready.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
         }

@@ -8,6 +8,9 @@ import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.WriteBufferWaterMark;
+import io.netty.handler.ssl.SslContext;
+import io.taffrail.model.HostPort;
+import java.util.Optional;
 
 /**
  * Options of connections that carry records. By default, Netty moves only 64 KiB with each system
@@ -20,9 +23,12 @@ public final class SocketOptions {
      */
     private static final WriteBufferWaterMark WRITES = new WriteBufferWaterMark(512 << 10, 1 << 20);
 
-    /** Sizes of reads. They grow only while a connection fills them. */
+    /**
+     * Sizes of reads. They grow only while a connection fills them. After four, the next connection
+     * has its turn.
+     */
     private static final RecvByteBufAllocator READS =
-            new AdaptiveRecvByteBufAllocator(64, 2048, 256 << 10).maxMessagesPerRead(16);
+            new AdaptiveRecvByteBufAllocator(64, 2048, 256 << 10).maxMessagesPerRead(4);
 
     private SocketOptions() {}
 
@@ -33,10 +39,13 @@ public final class SocketOptions {
     }
 
     /**
-     * Sets the options of a channel. gRPC's own pool has small chunks, which it frees and allocates
-     * all the time.
+     * Returns the builder of a channel, with TLS if there is a context. gRPC's own pool has small
+     * chunks, which it frees and allocates all the time.
      */
-    public static NettyChannelBuilder apply(NettyChannelBuilder channel) {
+    public static NettyChannelBuilder channel(HostPort address, Optional<SslContext> tls) {
+        NettyChannelBuilder channel =
+                NettyChannelBuilder.forAddress(address.host(), address.port());
+        tls.ifPresentOrElse(channel::sslContext, channel::usePlaintext);
         return channel.withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITES)
                 .withOption(ChannelOption.RECVBUF_ALLOCATOR, READS)
                 .withOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT);

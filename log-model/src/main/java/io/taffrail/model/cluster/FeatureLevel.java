@@ -22,6 +22,9 @@ public final class FeatureLevel {
      */
     public static final int GROUPS = 2;
 
+    /** Level with access rules and quotas in the metadata. */
+    public static final int ACCESS = 2;
+
     /** Highest level that this software supports. */
     public static final int MAX = 2;
 

@@ -2,6 +2,7 @@
 package io.taffrail.model.cluster;
 
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.AccessChange;
 import java.util.OptionalLong;
 
 /**
@@ -40,4 +41,7 @@ public sealed interface MetadataChange {
      *     0 means no limit; empty means each broker's own setting
      */
     record MoveThrottleChanged(OptionalLong bytesPerSecond) implements MetadataChange {}
+
+    /** Change of rules and quotas. */
+    record AccessChanged(AccessChange change) implements MetadataChange {}
 }

@@ -4,6 +4,10 @@ package io.taffrail.model.cluster;
 import static io.taffrail.model.Invariants.check;
 
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.Quota;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -25,6 +29,7 @@ public final class MetadataImage {
                     MetadataVersion.NONE,
                     1,
                     OptionalLong.empty(),
+                    AccessPolicy.EMPTY,
                     TreePMap.empty(),
                     HashTreePMap.empty(),
                     TreePMap.empty());
@@ -32,6 +37,7 @@ public final class MetadataImage {
     private final MetadataVersion version;
     private final int featureLevel;
     private final OptionalLong moveThrottle;
+    private final AccessPolicy access;
     private final PSortedMap<Integer, BrokerEntry> brokers;
     private final PMap<TopicId, TopicImage> topics;
     private final PSortedMap<String, TopicId> topicIds;
@@ -40,12 +46,14 @@ public final class MetadataImage {
             MetadataVersion version,
             int featureLevel,
             OptionalLong moveThrottle,
+            AccessPolicy access,
             PSortedMap<Integer, BrokerEntry> brokers,
             PMap<TopicId, TopicImage> topics,
             PSortedMap<String, TopicId> topicIds) {
         this.version = version;
         this.featureLevel = featureLevel;
         this.moveThrottle = moveThrottle;
+        this.access = access;
         this.brokers = brokers;
         this.topics = topics;
         this.topicIds = topicIds;
@@ -81,6 +89,11 @@ public final class MetadataImage {
      */
     public OptionalLong moveThrottle() {
         return moveThrottle;
+    }
+
+    /** Returns the rules and quotas. It is the same object until they change. */
+    public AccessPolicy access() {
+        return access;
     }
 
     /** Returns the registered brokers, ordered by id. */
@@ -123,6 +136,12 @@ public final class MetadataImage {
     public void forEachChange(Consumer<MetadataChange> action) {
         action.accept(new MetadataChange.FeatureLevelChanged(featureLevel));
         action.accept(new MetadataChange.MoveThrottleChanged(moveThrottle));
+        for (AccessRule rule : access.rules()) {
+            action.accept(new MetadataChange.AccessChanged(AccessChange.add(rule)));
+        }
+        for (Quota quota : access.quotas()) {
+            action.accept(new MetadataChange.AccessChanged(AccessChange.set(quota)));
+        }
         for (BrokerEntry broker : brokers.values()) {
             action.accept(new MetadataChange.BrokerChanged(broker));
         }
@@ -137,7 +156,8 @@ public final class MetadataImage {
 
     /** Returns the same state with a newer version. */
     public MetadataImage at(MetadataVersion newer) {
-        return new MetadataImage(newer, featureLevel, moveThrottle, brokers, topics, topicIds);
+        return new MetadataImage(
+                newer, featureLevel, moveThrottle, access, brokers, topics, topicIds);
     }
 
     /**
@@ -164,15 +184,32 @@ public final class MetadataImage {
         }
         if (change instanceof MetadataChange.MoveThrottleChanged changed) {
             return new MetadataImage(
-                    version, featureLevel, changed.bytesPerSecond(), brokers, topics, topicIds);
+                    version,
+                    featureLevel,
+                    changed.bytesPerSecond(),
+                    access,
+                    brokers,
+                    topics,
+                    topicIds);
+        }
+        if (change instanceof MetadataChange.AccessChanged changed) {
+            return new MetadataImage(
+                    version,
+                    featureLevel,
+                    moveThrottle,
+                    access.apply(changed.change()),
+                    brokers,
+                    topics,
+                    topicIds);
         }
         MetadataChange.FeatureLevelChanged changed = (MetadataChange.FeatureLevelChanged) change;
         return new MetadataImage(
-                version, changed.featureLevel(), moveThrottle, brokers, topics, topicIds);
+                version, changed.featureLevel(), moveThrottle, access, brokers, topics, topicIds);
     }
 
     private MetadataImage withBrokers(PSortedMap<Integer, BrokerEntry> changed) {
-        return new MetadataImage(version, featureLevel, moveThrottle, changed, topics, topicIds);
+        return new MetadataImage(
+                version, featureLevel, moveThrottle, access, changed, topics, topicIds);
     }
 
     private MetadataImage withTopic(TopicEntry topic) {
@@ -191,6 +228,7 @@ public final class MetadataImage {
                 version,
                 featureLevel,
                 moveThrottle,
+                access,
                 brokers,
                 topics.plus(topic.topicId(), image),
                 topicIds.plus(topic.name(), topic.topicId()));
@@ -203,6 +241,7 @@ public final class MetadataImage {
                 version,
                 featureLevel,
                 moveThrottle,
+                access,
                 brokers,
                 topics.minus(topicId),
                 topicIds.minus(deleted.topic().name()));
@@ -215,6 +254,7 @@ public final class MetadataImage {
                 version,
                 featureLevel,
                 moveThrottle,
+                access,
                 brokers,
                 topics.plus(partition.topicId(), topic.with(partition)),
                 topicIds);
@@ -226,6 +266,7 @@ public final class MetadataImage {
                 && version.equals(that.version)
                 && featureLevel == that.featureLevel
                 && moveThrottle.equals(that.moveThrottle)
+                && access.equals(that.access)
                 && brokers.equals(that.brokers)
                 && topics.equals(that.topics);
     }

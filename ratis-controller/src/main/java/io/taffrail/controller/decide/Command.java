@@ -2,6 +2,7 @@
 package io.taffrail.controller.decide;
 
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -306,4 +307,7 @@ public sealed interface Command {
      * Command without effect. Once it is committed, it proves that the leader has a majority (P6).
      */
     record ProveMajority() implements Command {}
+
+    /** Command that changes rules and quotas. */
+    record AlterAccess(AccessChange change) implements Command {}
 }

@@ -56,6 +56,9 @@ public record ControllerState(MetadataImage image, Ledger ledger) {
         if (command instanceof Command.FinalizeFeatureLevel finalize) {
             return FeatureLevelDecision.decide(draft, finalize);
         }
+        if (command instanceof Command.AlterAccess alter) {
+            return AccessDecision.decide(draft, alter.change());
+        }
         if (command instanceof Command.ProveMajority) {
             return draft.accept(new Reply.Done());
         }

@@ -3,6 +3,7 @@ package io.taffrail.controller.ratis;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.internal.v1.AdoptTopicDefaultsCommand;
 import io.taffrail.api.internal.v1.AllocateProducerIdsCommand;
 import io.taffrail.api.internal.v1.ControllerCommand;
@@ -35,6 +36,8 @@ final class CommandCodec {
                             .putAllConfigs(byName(adopt.defaults().values())));
         } else if (command instanceof Command.FinalizeFeatureLevel finalize) {
             entry.setFinalizeFeatureLevel(toProto(finalize));
+        } else if (command instanceof Command.AlterAccess alter) {
+            entry.setAlterAccess(AccessTranslator.toProto(alter.change()));
         } else if (command instanceof Command.ProveMajority) {
             entry.setProveMajority(ProveMajorityCommand.getDefaultInstance());
         } else if (!BrokerCommands.write(command, entry)
@@ -131,6 +134,10 @@ final class CommandCodec {
                     Optional.of(new Command.ReplaceDisk(entry.getReplaceDisk().getBrokerId()));
             case END_MOVE_THROTTLE -> Optional.of(new Command.EndMoveThrottle());
             case FINALIZE_FEATURE_LEVEL -> Optional.of(toModel(entry.getFinalizeFeatureLevel()));
+            case ALTER_ACCESS ->
+                    Optional.of(
+                            new Command.AlterAccess(
+                                    AccessTranslator.toModel(entry.getAlterAccess())));
             case PROVE_MAJORITY -> Optional.of(new Command.ProveMajority());
             case COMMAND_NOT_SET -> Optional.empty();
         };

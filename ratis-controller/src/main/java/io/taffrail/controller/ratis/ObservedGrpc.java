@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
+import io.taffrail.controller.RaftTls;
 import java.util.List;
+import java.util.Optional;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
 import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -17,6 +22,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 
 /**
  * Transport of Ratis over gRPC that also shows each answer of a follower to a {@link
@@ -24,9 +30,21 @@ import org.apache.ratis.server.protocol.TermIndex;
  */
 final class ObservedGrpc implements RpcType {
     private static final String CHECK = "taffrail.majority.check";
+    private static final String CLIENT_TLS = "taffrail.client.tls";
 
     /** Makes a server use this transport. */
-    static void use(RaftProperties properties, Parameters parameters, MajorityCheck check) {
+    static void use(
+            RaftProperties properties,
+            Parameters parameters,
+            MajorityCheck check,
+            Optional<RaftTls> tls) {
+        tls.filter(RaftTls::connectsWithTls)
+                .ifPresent(
+                        used ->
+                                parameters.put(
+                                        CLIENT_TLS,
+                                        RaftNegotiator.context(used, true),
+                                        SslContext.class));
         RaftConfigKeys.Rpc.setType(properties, new ObservedGrpc());
         parameters.put(CHECK, check, MajorityCheck.class);
     }
@@ -42,11 +60,26 @@ final class ObservedGrpc implements RpcType {
     }
 
     private static final class Factory extends GrpcFactory {
+        private final Parameters parameters;
         private final MajorityCheck check;
 
         Factory(Parameters parameters, MajorityCheck check) {
             super(parameters);
+            this.parameters = parameters;
             this.check = check;
+        }
+
+        /**
+         * Creates the transport. Unlike in Ratis, its own connections use TLS independently of its
+         * port.
+         */
+        @Override
+        public GrpcServices newRaftServerRpc(RaftServer server) {
+            return GrpcServicesImpl.newBuilder()
+                    .setServer(server)
+                    .setCustomizer(GrpcConfigKeys.Server.servicesCustomizer(parameters))
+                    .setServerSslContextForClient(parameters.get(CLIENT_TLS, SslContext.class))
+                    .build();
         }
 
         @Override

@@ -3,6 +3,7 @@ package io.taffrail.controller.ratis;
 
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.ControllerStartException;
+import io.taffrail.controller.RaftTls;
 import io.taffrail.controller.membership.Formation;
 import io.taffrail.controller.membership.Formation.Stage;
 import io.taffrail.controller.membership.GroupPeer;
@@ -13,6 +14,7 @@ import java.net.BindException;
 import java.nio.channels.OverlappingFileLockException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -59,7 +61,7 @@ public final class RaftStart {
      * @throws ControllerStartException if its files are damaged, missing or belong to another
      *     controller
      */
-    public RaftMember start(Formation formation, Collection<GroupPeer> known)
+    public RaftMember start(Formation formation, Collection<GroupPeer> known, Optional<RaftTls> tls)
             throws ControllerStartException {
         ControllerStateMachine machine =
                 new ControllerStateMachine(
@@ -67,7 +69,7 @@ public final class RaftStart {
         MajorityCheck majority = new MajorityCheck();
         RaftServer server = null;
         try {
-            server = build(formation, machine, majority);
+            server = build(formation, machine, majority, tls);
             server.getServerRpc().addRaftPeers(known.stream().map(RaftStart::peer).toList());
             server.start();
             return new RaftMember(
@@ -92,11 +94,14 @@ public final class RaftStart {
     }
 
     private RaftServer build(
-            Formation formation, ControllerStateMachine machine, MajorityCheck majority)
+            Formation formation,
+            ControllerStateMachine machine,
+            MajorityCheck majority,
+            Optional<RaftTls> tls)
             throws IOException {
         RaftProperties properties = RaftSettings.of(settings);
-        Parameters parameters = parameters(formation.self(), machine);
-        ObservedGrpc.use(properties, parameters, majority);
+        Parameters parameters = parameters(formation.self(), machine, tls);
+        ObservedGrpc.use(properties, parameters, majority, tls);
         return RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(formation.self().toString()))
                 .setGroup(RaftGroup.valueOf(groupId(formation), peers(formation)))
@@ -107,13 +112,18 @@ public final class RaftStart {
                 .build();
     }
 
-    private static Parameters parameters(PeerName self, ControllerStateMachine machine) {
+    private static Parameters parameters(
+            PeerName self, ControllerStateMachine machine, Optional<RaftTls> tls) {
         Parameters parameters = new Parameters();
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
-                (builder, types) ->
-                        builder.intercept(new DurableVotes(machine::forceVote))
-                                .intercept(new AddresseeCheck(self)));
+                (builder, types) -> {
+                    if (tls.isPresent()) {
+                        builder.protocolNegotiator(new RaftNegotiator(tls.get()));
+                    }
+                    return builder.intercept(new DurableVotes(machine::forceVote))
+                            .intercept(new AddresseeCheck(self));
+                });
         return parameters;
     }
 

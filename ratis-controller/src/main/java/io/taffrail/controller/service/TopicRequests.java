@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
+import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.CreatePartitionsRequest;
@@ -52,6 +53,7 @@ final class TopicRequests {
             case UNREGISTER_BROKER -> request.getUnregisterBroker().getValidateOnly();
             case REPLACE_DISK -> request.getReplaceDisk().getValidateOnly();
             case FINALIZE_FEATURE_LEVEL -> request.getFinalizeFeatureLevel().getValidateOnly();
+            case ALTER_ACCESS -> request.getAlterAccess().getValidateOnly();
             case CHANGE_NOT_SET -> true;
         };
     }
@@ -75,6 +77,8 @@ final class TopicRequests {
             case UNREGISTER_BROKER ->
                     new Command.UnregisterBroker(request.getUnregisterBroker().getBrokerId());
             case REPLACE_DISK -> new Command.ReplaceDisk(request.getReplaceDisk().getNodeId());
+            case ALTER_ACCESS ->
+                    new Command.AlterAccess(AccessTranslator.toModel(request.getAlterAccess()));
             case FINALIZE_FEATURE_LEVEL, CHANGE_NOT_SET ->
                     throw new IllegalArgumentException(
                             "the request contains no change that this version knows");

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.controller.decide.Command.FinalizeFeatureLevel;
 import io.taffrail.controller.decide.Command.NodeSoftware;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -65,5 +67,18 @@ class FeatureLevelTest {
                 .contains("the cluster is at feature level 2")
                 .contains("supports only 1 to 1: start a newer version of Taffrail on this node");
         assertThat(history.state().image().broker(2)).isEmpty();
+    }
+
+    @Test
+    void rulesWaitForTheLevelAndAreStoredOnce() {
+        Command add =
+                new Command.AlterAccess(AccessChange.add(AccessRule.parse("*", "read", "topic:t")));
+        assertThat(history.apply(add).refusal().orElseThrow().message())
+                .contains("taffrail cluster finalize");
+
+        raise();
+
+        assertThat(history.apply(add).changes()).hasSize(1);
+        assertThat(history.apply(add).changes()).isEmpty();
     }
 }

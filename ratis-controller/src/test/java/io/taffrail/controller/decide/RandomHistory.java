@@ -2,6 +2,10 @@
 package io.taffrail.controller.decide;
 
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Quota;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -48,6 +52,14 @@ public final class RandomHistory {
                         new Command.FinalizeFeatureLevel(
                                 FeatureLevel.MAX,
                                 List.of(new Command.NodeSoftware(7, FeatureLevel.MAX, "test"))));
+                run.history.apply(
+                        new Command.AlterAccess(
+                                new AccessChange(
+                                        List.of(
+                                                AccessRule.parse("cert:a*", "read", "group:g"),
+                                                AccessRule.parse("*", "describe", "cluster")),
+                                        List.of(AccessRule.parse("token:b", "write", "topic:*")),
+                                        List.of(new Quota(NamePattern.ALL, 1, 2, 3)))));
             }
             run.step();
         }

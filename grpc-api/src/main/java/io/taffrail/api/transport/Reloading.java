@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.api.transport;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Value that is made from files, and made again when their content changes. Compares the content,
+ * because Kubernetes replaces files through symbolic links. Thread-safe.
+ */
+public final class Reloading<T> implements Supplier<T> {
+    /** Function that reads the files. The message of its exception is for the operator. */
+    public interface Loader<T> {
+        T load() throws IOException;
+    }
+
+    private final List<Path> files;
+    private final Loader<T> loader;
+    private List<String> contents; // guarded by this
+    private volatile T value;
+
+    private Reloading(List<Path> files, Loader<T> loader) {
+        this.files = List.copyOf(files);
+        this.loader = loader;
+    }
+
+    /** Makes the first value. */
+    public static <T> Reloading<T> load(List<Path> files, Loader<T> loader) throws IOException {
+        Reloading<T> reloading = new Reloading<>(files, loader);
+        reloading.refresh();
+        return reloading;
+    }
+
+    /** Returns the last good value. Does not block. */
+    @Override
+    public T get() {
+        return value;
+    }
+
+    /**
+     * Makes a new value if a file has changed, and returns whether it did.
+     *
+     * @throws IOException if the files cannot be used. The value stays, and the next call tries
+     *     again
+     */
+    public synchronized boolean refresh() throws IOException {
+        List<String> now = new ArrayList<>();
+        for (Path file : files) {
+            now.add(SecretFile.text(file));
+        }
+        if (now.equals(contents)) {
+            return false;
+        }
+        value = loader.load();
+        contents = now;
+        return true;
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.api.transport;
+
+import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+
+/**
+ * Factories of TLS contexts. Those for Netty use BoringSSL if it runs on this machine, and
+ * otherwise the JDK.
+ */
+public final class TlsContexts {
+    /** Accepted versions of TLS. */
+    public static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
+
+    /** First byte of every TLS connection. HTTP/2 without TLS begins with a letter. */
+    public static final byte HANDSHAKE = 22;
+
+    private static final char[] NO_PASSWORD = {};
+
+    private TlsContexts() {}
+
+    /** Returns trust in the CAs of a PEM file, or in those of the JDK if there is none. */
+    public static X509TrustManager trust(Optional<Path> file) throws IOException {
+        try {
+            KeyStore store = null;
+            if (file.isPresent()) {
+                store = emptyStore();
+                for (X509Certificate authority : SecretFile.certificates(file.get())) {
+                    store.setCertificateEntry("ca-" + store.size(), authority);
+                }
+            }
+            TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+            factory.init(store);
+            return (X509TrustManager) factory.getTrustManagers()[0];
+        } catch (GeneralSecurityException e) {
+            throw new SSLException(e);
+        }
+    }
+
+    /**
+     * Returns the context of a gRPC server. It asks for a client certificate, but also accepts
+     * clients without one.
+     */
+    public static SslContext server(TlsIdentity own, TrustManager clients) throws SSLException {
+        return build(
+                SslContextBuilder.forServer(own.key(), own.chain())
+                        .trustManager(clients)
+                        .clientAuth(ClientAuth.OPTIONAL));
+    }
+
+    /** Returns the context of a gRPC client. */
+    public static SslContext client(Optional<TlsIdentity> own, TrustManager servers)
+            throws SSLException {
+        SslContextBuilder builder = SslContextBuilder.forClient().trustManager(servers);
+        own.ifPresent(identity -> builder.keyManager(identity.key(), identity.chain()));
+        return build(builder);
+    }
+
+    private static SslContext build(SslContextBuilder builder) throws SSLException {
+        return GrpcSslContexts.configure(builder).protocols(PROTOCOLS).build();
+    }
+
+    /** Returns a context of the JDK, for both sides. */
+    public static SSLContext jdk(Optional<TlsIdentity> own, TrustManager others)
+            throws IOException {
+        try {
+            KeyStore store = emptyStore();
+            if (own.isPresent()) {
+                store.setKeyEntry("own", own.get().key(), NO_PASSWORD, own.get().chain());
+            }
+            KeyManagerFactory keys =
+                    KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+            keys.init(store, NO_PASSWORD);
+            SSLContext context = SSLContext.getInstance("TLS");
+            context.init(keys.getKeyManagers(), new TrustManager[] {others}, null);
+            return context;
+        } catch (GeneralSecurityException e) {
+            throw new SSLException(e);
+        }
+    }
+
+    /** Returns a store that stays in memory. PKCS #12 would spend time on encrypting the key. */
+    private static KeyStore emptyStore() throws GeneralSecurityException, IOException {
+        KeyStore store = KeyStore.getInstance("JKS");
+        store.load(null, null);
+        return store;
+    }
+}

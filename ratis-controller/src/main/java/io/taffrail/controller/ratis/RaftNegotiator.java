@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.ratis;
+
+import io.taffrail.api.transport.TlsContexts;
+import io.taffrail.controller.RaftTls;
+import java.net.SocketAddress;
+import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiationEvent;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
+import org.apache.ratis.thirdparty.io.grpc.netty.ProtocolNegotiationEvent;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelPipeline;
+import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2SecurityUtil;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.ApplicationProtocolConfig;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.JdkSslContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
+
+/**
+ * Start of connections to the Raft port. Ratis's own TLS settings cannot accept plaintext too,
+ * which securing a running cluster needs. The API port has a similar class, because Ratis has its
+ * own copy of gRPC.
+ */
+final class RaftNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
+    private final RaftTls tls;
+    private final SslContext server;
+
+    RaftNegotiator(RaftTls tls) {
+        this.tls = tls;
+        this.server = context(tls, false);
+    }
+
+    static SslContext context(RaftTls tls, boolean isClient) {
+        return new JdkSslContext(
+                tls.context(),
+                isClient,
+                Http2SecurityUtil.CIPHERS,
+                SupportedCipherSuiteFilter.INSTANCE,
+                new ApplicationProtocolConfig(
+                        ApplicationProtocolConfig.Protocol.ALPN,
+                        ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+                        ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+                        "h2"),
+                ClientAuth.REQUIRE,
+                TlsContexts.PROTOCOLS.toArray(String[]::new),
+                false);
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+        return new ChannelInboundHandlerAdapter() {
+            @Override
+            public void userEventTriggered(ChannelHandlerContext context, Object event) {
+                if (!(event instanceof ProtocolNegotiationEvent)) {
+                    context.fireUserEventTriggered(event);
+                }
+            }
+
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object first) {
+                begin(context, grpc, (ByteBuf) first);
+            }
+        };
+    }
+
+    private void begin(
+            ChannelHandlerContext context, GrpcHttp2ConnectionHandler grpc, ByteBuf first) {
+        boolean plain =
+                tls.acceptsPlaintext()
+                        && first.getByte(first.readerIndex()) != TlsContexts.HANDSHAKE;
+        var chosen =
+                plain
+                        ? InternalProtocolNegotiators.serverPlaintext()
+                        : InternalProtocolNegotiators.serverTls(server);
+        ChannelPipeline pipeline = context.pipeline();
+        pipeline.replace(context.name(), null, chosen.newHandler(grpc));
+        pipeline.fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
+        if (!plain) {
+            SocketAddress address = context.channel().remoteAddress();
+            var unused =
+                    pipeline.get(SslHandler.class)
+                            .handshakeFuture()
+                            .addListener(
+                                    handshake -> {
+                                        if (!handshake.isSuccess()) {
+                                            tls.onRefusal().accept(address, handshake.cause());
+                                        }
+                                    });
+        }
+        pipeline.fireChannelRead(first);
+    }
+
+    @Override
+    public AsciiString scheme() {
+        return AsciiString.of("https");
+    }
+
+    @Override
+    public void close() {}
+}
