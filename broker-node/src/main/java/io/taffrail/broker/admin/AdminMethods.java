@@ -30,6 +30,7 @@ public final class AdminMethods {
     private final DecommissionMethod decommission;
     private final BrokerChanges brokers;
     private final FeatureLevelMethod featureLevel;
+    private final AccessMethods access;
     private final WatchClusterMethod watchCluster;
     private final Executor executor;
 
@@ -60,6 +61,7 @@ public final class AdminMethods {
                         controller,
                         new DirectoryDescriptions(facts.nodeId(), directories),
                         facts);
+        this.access = new AccessMethods(view, controller, facts.security());
         this.quorum = new QuorumMethods(controller);
         this.deletion = new RecordDeletion(view, partitions, forwarding);
         this.executor = executor;
@@ -96,6 +98,9 @@ public final class AdminMethods {
                 unary(AdminServiceGrpc.getUnregisterBrokerMethod(), brokers::unregister),
                 unary(AdminServiceGrpc.getReplaceDiskMethod(), brokers::replaceDisk),
                 unary(AdminServiceGrpc.getFinalizeFeatureLevelMethod(), featureLevel::raise),
+                unary(AdminServiceGrpc.getAlterAccessMethod(), access::alter),
+                unary(AdminServiceGrpc.getDescribeAccessMethod(), request -> access.describe()),
+                unary(AdminServiceGrpc.getCheckAccessMethod(), access::check),
                 watchCluster.definition());
     }
 

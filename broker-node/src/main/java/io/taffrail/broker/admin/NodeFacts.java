@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.taffrail.broker.security.SecurityConfig;
 import io.taffrail.model.config.TopicDefaults;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -17,7 +19,8 @@ public record NodeFacts(
         int nodeId,
         Supplier<List<Integer>> controllerIds,
         TopicDefaults topicDefaults,
-        int maxRequestBytes) {
+        int maxRequestBytes,
+        Optional<SecurityConfig> security) {
     private static final int REQUEST_OVERHEAD_BYTES = 4 << 10;
 
     /** Returns the maximum size of a batch that fits into a request with its other fields. */

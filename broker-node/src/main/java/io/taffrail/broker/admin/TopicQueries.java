@@ -8,7 +8,10 @@ import io.taffrail.api.v1.ListTopicsResponse;
 import io.taffrail.api.v1.PartitionDescription;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
@@ -40,6 +43,7 @@ final class TopicQueries {
         Page page = Page.of(request.getPageSize(), request.getPageToken());
         MetadataImage image = view.image();
         ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
+        List<NamePattern> visible = CallRights.current().visible(ResourceKind.TOPIC);
         String last = "";
         for (Map.Entry<String, TopicId> named : from(image, request, page).entrySet()) {
             String name = named.getKey();
@@ -48,6 +52,7 @@ final class TopicQueries {
             }
             TopicImage topic = image.topic(named.getValue()).orElseThrow();
             if (page.after().filter(name::equals).isPresent()
+                    || !NamePattern.anyMatches(visible, name)
                     || (topic.topic().internal() && !request.getIncludeInternal())) {
                 continue;
             }

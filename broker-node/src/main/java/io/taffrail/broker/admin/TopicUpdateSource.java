@@ -7,14 +7,21 @@ import io.taffrail.api.v1.PartitionLeader;
 import io.taffrail.api.v1.TopicLeaders;
 import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.security.CallRights;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -26,10 +33,13 @@ import java.util.Set;
 final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
     private final ClusterView view;
     private final Set<String> names;
+    private final CallRights rights;
+    private final Set<String> denied = new HashSet<>();
     private MetadataImage sent = MetadataImage.EMPTY;
     private boolean first = true;
 
-    TopicUpdateSource(ClusterView view, Collection<String> names) {
+    TopicUpdateSource(ClusterView view, Collection<String> names, CallRights rights) {
+        this.rights = rights;
         this.view = view;
         this.names = new LinkedHashSet<>(names);
     }
@@ -61,14 +71,27 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
     }
 
     private void addTopics(WatchTopicsResponse.Builder response, MetadataImage now) {
+        List<NamePattern> visible = rights.visible(ResourceKind.TOPIC);
         for (String name : names) {
+            if (!NamePattern.anyMatches(visible, name)) {
+                deny(response, name);
+                continue;
+            }
+            boolean wasDenied = denied.remove(name);
             Optional<TopicImage> topic = now.topic(name);
-            Optional<TopicImage> old = sent.topic(name);
-            if (topic.isEmpty() && (first || old.isPresent())) {
+            Optional<TopicImage> old = wasDenied ? Optional.empty() : sent.topic(name);
+            if (topic.isEmpty() && (first || wasDenied || old.isPresent())) {
                 response.addUnknownTopics(name);
             } else if (topic.isPresent()) {
                 addIfChanged(response, old, topic.get());
             }
+        }
+    }
+
+    private void deny(WatchTopicsResponse.Builder response, String name) {
+        if (denied.add(name)) {
+            response.addUnknownTopics(name).addDeniedTopics(name);
+            rights.onDenial().accept(Permission.onTopic(Operation.DESCRIBE, name));
         }
     }
 

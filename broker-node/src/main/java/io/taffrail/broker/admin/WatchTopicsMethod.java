@@ -8,6 +8,9 @@ import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.broker.connection.StreamLifetime;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.security.CallRights;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.ResourceKind;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -47,16 +50,23 @@ public final class WatchTopicsMethod {
             StreamLifetime lifetime) {
         List<String> names = request.getTopicsList();
         InvalidArgument.unlessWithin(1, names.size(), MAX_TOPICS, "topics");
+        CallRights rights = CallRights.current();
         Watch<WatchTopicsResponse> watch =
                 new Watch<>(
                         observer,
-                        new TopicUpdateSource(view, names),
+                        new TopicUpdateSource(view, names, rights),
                         executor,
                         LogServiceGrpc.getWatchTopicsMethod().getFullMethodName());
         watch.endWith(lifetime);
         watch.endWhenOutOfTouch(view);
         watch.closeAtEnd(view.subscribe(image -> watch.wake()));
-        if (names.stream().allMatch(name -> view.image().topic(name).isPresent())) {
+        // Hidden topics wait like missing ones, so that the time does not show which exist.
+        List<NamePattern> visible = rights.visible(ResourceKind.TOPIC);
+        if (names.stream()
+                .allMatch(
+                        name ->
+                                NamePattern.anyMatches(visible, name)
+                                        && view.image().topic(name).isPresent())) {
             watch.begin();
         } else {
             var unused = view.catchUp(CATCH_UP).thenRun(watch::begin); // this future never fails

@@ -16,7 +16,8 @@ final class ConfigSources {
     static final String PREFIX = "TAFFRAIL_";
 
     /** Variables that the launcher and the command-line client read. */
-    private static final Set<String> OF_OTHERS = Set.of("TAFFRAIL_JAVA_OPTS", "TAFFRAIL_BOOTSTRAP");
+    private static final Set<String> OF_OTHERS =
+            Set.of("TAFFRAIL_JAVA_OPTS", "TAFFRAIL_BOOTSTRAP", "TAFFRAIL_PROFILE");
 
     /**
      * Variables that Kubernetes sets in every container of a namespace that has a Service whose
@@ -66,7 +67,9 @@ final class ConfigSources {
     }
 
     private static boolean isOurs(String name) {
-        return !OF_OTHERS.contains(name) && !OF_KUBERNETES.matcher(name).matches();
+        return !OF_OTHERS.contains(name)
+                && !name.startsWith(PREFIX + "CLIENT_")
+                && !OF_KUBERNETES.matcher(name).matches();
     }
 
     private static boolean mayBeEmpty(String key) {

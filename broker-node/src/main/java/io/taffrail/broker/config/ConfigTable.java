@@ -101,9 +101,9 @@ final class ConfigTable {
                     "insecure.listen",
                     ValueType.flag(),
                     "false",
-                    "Whether the node may listen on addresses that other machines can reach."
-                            + " There is no TLS and no authentication yet, so every program that"
-                            + " reaches the ports can read, write and delete all data.");
+                    "Whether a node that does not enforce TLS may listen on addresses "
+                            + "that other machines can reach. Every program that reaches the ports "
+                            + "can then read, write and delete all data.");
 
     static final ConfigKey<List<ControllerAddress>> CONTROLLERS =
             new ConfigKey<>(
@@ -211,6 +211,13 @@ final class ConfigTable {
                     "10000",
                     "Maximum number of connections from clients and other brokers. Further ones"
                             + " are closed at once.");
+    static final ConfigKey<Optional<Integer>> MAX_ADDRESS_CONNECTIONS =
+            new ConfigKey<>(
+                    "api.max.address.connections",
+                    ValueType.orAuto(ValueType.count(1, 1_000_000)),
+                    "auto",
+                    "Maximum number of connections from one IP address. auto: 1000 if the"
+                            + " node enforces TLS, otherwise no limit. Raise it behind a proxy.");
     static final ConfigKey<Integer> MAX_STREAMS =
             new ConfigKey<>(
                     "api.max.streams.per.connection",
@@ -286,6 +293,7 @@ final class ConfigTable {
                                     RAFT_LISTEN,
                                     HTTP_LISTEN,
                                     INSECURE_LISTEN)),
+                    SecurityKeys.SECTION,
                     new ConfigSection(
                             "The cluster",
                             List.of(
@@ -309,6 +317,7 @@ final class ConfigTable {
                             "Limits",
                             List.of(
                                     MAX_CONNECTIONS,
+                                    MAX_ADDRESS_CONNECTIONS,
                                     MAX_STREAMS,
                                     MAX_REQUEST,
                                     CONNECTION_AGE,

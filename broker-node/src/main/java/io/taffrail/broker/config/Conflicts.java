@@ -47,6 +47,7 @@ final class Conflicts {
         conflicts.controllerIsListed();
         conflicts.enoughReplicas();
         conflicts.requestsHoldBatches();
+        SecurityKeys.findConflicts(values, problems);
     }
 
     private void advertisedIsKnown() {
@@ -67,12 +68,13 @@ final class Conflicts {
 
     private void listensForThisMachine(ConfigKey<HostPort> listener) {
         if (values.sound(listener, INSECURE_LISTEN)
+                && SecurityKeys.isOpen(values)
                 && !values.get(INSECURE_LISTEN)
                 && !Hosts.isLoopback(values.get(listener).host())) {
             problems.add(
                     values.describe(listener)
-                            + ", which other machines may reach, but there is no TLS and"
-                            + " no authentication yet: listen on 127.0.0.1 or"
+                            + ", which other machines may reach, but this node does not"
+                            + " enforce TLS: secure it (docs/security.md), listen on 127.0.0.1 or"
                             + " [::1], or set insecure.listen=true if only"
                             + " trusted machines can reach this network");
         }

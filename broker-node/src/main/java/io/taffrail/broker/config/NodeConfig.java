@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.config;
 
+import io.taffrail.broker.security.SecurityConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +21,7 @@ import java.util.Set;
  * @param electionTimeout time without contact to the active controller after which another
  *     controller starts an election
  * @param sessionTimeout time without a heartbeat after which the controller fences a broker (P6)
+ * @param security empty if the node has no certificate
  */
 public record NodeConfig(
         int nodeId,
@@ -34,7 +36,8 @@ public record NodeConfig(
         ReplicationConfig replication,
         LimitsConfig limits,
         LogFormat logFormat,
-        TracesConfig traces) {
+        TracesConfig traces,
+        Optional<SecurityConfig> security) {
     public NodeConfig {
         roles = Set.copyOf(roles);
         controllers = List.copyOf(controllers);

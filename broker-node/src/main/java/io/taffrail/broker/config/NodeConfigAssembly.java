@@ -32,7 +32,8 @@ record NodeConfigAssembly(ConfigValues values) {
                 values.get(ConfigTable.LOG_FORMAT),
                 new TracesConfig(
                         values.get(ConfigTable.TRACES_ENDPOINT),
-                        values.get(ConfigTable.TRACES_RATIO)));
+                        values.get(ConfigTable.TRACES_RATIO)),
+                SecurityKeys.assemble(values));
     }
 
     /** Returns the roles of a node with {@code roles=auto}. */
@@ -93,6 +94,8 @@ record NodeConfigAssembly(ConfigValues values) {
     private ApiLimits api() {
         return new ApiLimits(
                 values.get(ConfigTable.MAX_CONNECTIONS),
+                values.get(ConfigTable.MAX_ADDRESS_CONNECTIONS)
+                        .orElse(SecurityKeys.isOpen(values) ? Integer.MAX_VALUE : 1000),
                 values.get(ConfigTable.MAX_STREAMS),
                 Math.toIntExact(values.get(ConfigTable.MAX_REQUEST)),
                 values.get(ConfigTable.CONNECTION_AGE),

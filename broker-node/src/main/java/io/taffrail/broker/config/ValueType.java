@@ -111,6 +111,13 @@ record ValueType<T>(String allowed, Function<String, T> parser) {
                 text -> text.equals("auto") ? Optional.empty() : Optional.of(type.parse(text)));
     }
 
+    /** Returns a type that also allows an empty text. */
+    static <T> ValueType<Optional<T>> orEmpty(ValueType<T> type) {
+        return new ValueType<>(
+                "empty, or " + type.allowed(),
+                text -> text.isEmpty() ? Optional.empty() : Optional.of(type.parse(text)));
+    }
+
     private static <E extends Enum<E>> E named(Class<E> values, String text) {
         return Arrays.stream(values.getEnumConstants())
                 .filter(value -> lowerCase(value).equals(text))
@@ -167,7 +174,7 @@ record ValueType<T>(String allowed, Function<String, T> parser) {
     /**
      * Returns a type like {@link #of}, whose errors also say why {@code reader} refused the value.
      */
-    private static <T> ValueType<T> withReason(String allowed, Function<String, T> reader) {
+    static <T> ValueType<T> withReason(String allowed, Function<String, T> reader) {
         return new ValueType<>(
                 allowed,
                 text -> {

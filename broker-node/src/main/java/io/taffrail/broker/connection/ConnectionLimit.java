@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.connection;
 
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,6 +21,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionLimit.class);
 
     private final int maxConnections;
+    private final int maxPerAddress;
+    private final Multiset<InetAddress> addresses = ConcurrentHashMultiset.create();
     private final AtomicInteger open = new AtomicInteger();
 
     /**
@@ -25,7 +31,8 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
      */
     private boolean full;
 
-    public ConnectionLimit(int maxConnections) {
+    public ConnectionLimit(int maxConnections, int maxPerAddress) {
+        this.maxPerAddress = maxPerAddress;
         this.maxConnections = maxConnections;
     }
 
@@ -38,23 +45,38 @@ public final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         Channel connection = (Channel) message;
         if (open.get() >= maxConnections) {
-            refuse(connection);
+            refuse(
+                    connection,
+                    maxConnections,
+                    "api.max.connections and the limit of open files allow");
+            return;
+        }
+        InetAddress address = ((InetSocketAddress) connection.remoteAddress()).getAddress();
+        if (addresses.count(address) >= maxPerAddress) {
+            refuse(connection, maxPerAddress, "api.max.address.connections allows");
             return;
         }
         full = false;
         open.incrementAndGet();
-        connection.closeFuture().addListener(closed -> open.decrementAndGet());
+        addresses.add(address);
+        connection
+                .closeFuture()
+                .addListener(
+                        closed -> {
+                            addresses.remove(address);
+                            open.decrementAndGet();
+                        });
         context.fireChannelRead(message);
     }
 
-    private void refuse(Channel connection) {
+    private void refuse(Channel connection, int limit, String source) {
         if (!full) { // one line for each time that the limit is reached, not for each attempt
             full = true;
             LOG.warn(
-                    "refused a connection from {}: {} connections are open, as many as"
-                            + " api.max.connections and the limit of open files allow",
+                    "refused a connection from {}: {} connections are open, as many as {}",
                     connection.remoteAddress(),
-                    maxConnections);
+                    limit,
+                    source);
         }
         connection.unsafe().closeForcibly(); // not registered yet: nothing else can close it
     }

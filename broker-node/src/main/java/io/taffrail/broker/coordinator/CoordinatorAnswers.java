@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
@@ -20,6 +21,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicImage;
 import java.time.Duration;
@@ -53,11 +55,17 @@ final class CoordinatorAnswers {
                             .thenApply(answer -> response.setCommit(answer).build());
             case LIST ->
                     coordinator
-                            .read(state -> GroupDescriptions.list(state, request.getList()))
+                            .read(
+                                    state ->
+                                            GroupDescriptions.list(
+                                                    state, request.getList(), visible(request)))
                             .thenApply(answer -> response.setList(answer).build());
             case DESCRIBE ->
                     coordinator
-                            .read(state -> GroupDescriptions.describe(state, request.getDescribe()))
+                            .read(
+                                    state ->
+                                            GroupDescriptions.describe(
+                                                    state, request.getDescribe(), visible(request)))
                             .thenApply(answer -> response.setDescribe(answer).build());
             case SET_POSITIONS ->
                     reset(coordinator, request.getSetPositions())
@@ -205,5 +213,9 @@ final class CoordinatorAnswers {
                 .ask(new Event.Delete(request.getGroupId(), request.getValidateOnly()))
                 .thenCompose(CoordinatorAnswers::orFail)
                 .thenApply(reply -> DeleteGroupResponse.getDefaultInstance());
+    }
+
+    private static List<NamePattern> visible(AskCoordinatorRequest request) {
+        return request.getVisibleList().stream().map(AccessTranslator::toModel).toList();
     }
 }

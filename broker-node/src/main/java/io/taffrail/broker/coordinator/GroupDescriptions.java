@@ -22,8 +22,10 @@ import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Roster;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -34,11 +36,13 @@ final class GroupDescriptions {
     private GroupDescriptions() {}
 
     /** Returns a page of the coordinator's groups, without a token for the next one. */
-    static ListGroupsResponse list(CoordinatorState state, ListGroupsRequest request) {
+    static ListGroupsResponse list(
+            CoordinatorState state, ListGroupsRequest request, List<NamePattern> visible) {
         Page page = Page.of(request.getPageSize(), request.getPageToken());
         ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder();
         state.table().groupIds().stream()
                 .filter(groupId -> groupId.startsWith(request.getGroupIdPrefix()))
+                .filter(groupId -> NamePattern.anyMatches(visible, groupId))
                 .filter(
                         groupId ->
                                 page.after().map(last -> groupId.compareTo(last) > 0).orElse(true))
@@ -100,7 +104,8 @@ final class GroupDescriptions {
      *
      * @throws io.grpc.StatusRuntimeException if the group does not exist
      */
-    static DescribeGroupResponse describe(CoordinatorState state, DescribeGroupRequest request) {
+    static DescribeGroupResponse describe(
+            CoordinatorState state, DescribeGroupRequest request, List<NamePattern> visibleTopics) {
         String groupId = request.getGroupId();
         GroupSummary summary =
                 summary(state, groupId)
@@ -117,7 +122,7 @@ final class GroupDescriptions {
                 .forEach(
                         (partition, claim) -> {
                             String topic = topicName(state, partition);
-                            if (!topic.isEmpty()) {
+                            if (!topic.isEmpty() && NamePattern.anyMatches(visibleTopics, topic)) {
                                 partitions.put(
                                         sortKey(topic, partition.partition()),
                                         toProto(state, groupId, topic, partition, claim));

@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import io.grpc.ServerMethodDefinition;
+import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.v1.DeleteGroupRequest;
@@ -16,7 +17,9 @@ import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.api.v1.ListGroupsResponse;
 import io.taffrail.broker.admin.MethodDefinitions;
 import io.taffrail.broker.admin.Page;
+import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.stream.ServerStream;
+import io.taffrail.model.access.ResourceKind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -83,9 +86,7 @@ final class GroupMethods {
         List<CompletableFuture<AskCoordinatorResponse>> answers = new ArrayList<>();
         for (int partition = 0; partition < GroupTopic.PARTITIONS; partition++) {
             answers.add(
-                    router.ask(
-                            partition,
-                            AskCoordinatorRequest.newBuilder().setList(request).build()));
+                    router.ask(partition, showing(ResourceKind.GROUP).setList(request).build()));
         }
         return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
                 .thenApply(all -> merge(answers, page));
@@ -111,7 +112,7 @@ final class GroupMethods {
     private CompletableFuture<DescribeGroupResponse> describe(DescribeGroupRequest request) {
         return router.askAbout(
                         request.getGroupId(),
-                        AskCoordinatorRequest.newBuilder().setDescribe(request).build())
+                        showing(ResourceKind.TOPIC).setDescribe(request).build())
                 .thenCompose(answer -> lag.addTo(answer.getDescribe()));
     }
 
@@ -120,5 +121,14 @@ final class GroupMethods {
                         request.getGroupId(),
                         AskCoordinatorRequest.newBuilder().setDelete(request).build())
                 .thenApply(AskCoordinatorResponse::getDelete);
+    }
+
+    /** Returns a request whose answer names only what the caller may describe. */
+    private static AskCoordinatorRequest.Builder showing(ResourceKind kind) {
+        return AskCoordinatorRequest.newBuilder()
+                .addAllVisible(
+                        CallRights.current().visible(kind).stream()
+                                .map(AccessTranslator::toProto)
+                                .toList());
     }
 }

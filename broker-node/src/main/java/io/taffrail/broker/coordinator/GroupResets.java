@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
+import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
@@ -26,6 +27,7 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
@@ -117,6 +119,7 @@ final class GroupResets {
             String groupId, String pageToken, Map<PartitionId, GroupPosition> before) {
         AskCoordinatorRequest describe =
                 AskCoordinatorRequest.newBuilder()
+                        .addVisible(AccessTranslator.toProto(NamePattern.ALL))
                         .setDescribe(
                                 DescribeGroupRequest.newBuilder()
                                         .setGroupId(groupId)

@@ -120,6 +120,10 @@ public final class FetchSlots implements FetchSlot.Owner {
         return slots.isEmpty();
     }
 
+    long heapBytes() {
+        return slots.heapBytes();
+    }
+
     // Sending
 
     /** Sends a response, and closes it. */

@@ -97,6 +97,11 @@ final class FetchStream implements StreamHandler<FetchRequest>, FetchSlots.Recei
     }
 
     @Override
+    public long heldBytes() {
+        return slots.heapBytes();
+    }
+
+    @Override
     public void onTick() {
         slots.onTick();
     }

@@ -10,6 +10,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.broker.Subscription;
+import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.forward.ForwardOutcome;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
@@ -69,7 +70,9 @@ final class ReadCall {
         this.observer = observer;
         this.traceparent = traceparent;
         this.beganNanos = services.environment().clock().nanoTime();
-        this.turns = StreamThread.on(services.environment().readers());
+        this.turns =
+                StreamThread.on(
+                        ClientMemory.OF_CALL.get().get().inTurns(services.environment().readers()));
     }
 
     /** Starts the call, on the thread that gRPC uses for it. */

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.http;
 
+import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import com.sun.net.httpserver.HttpsServer;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,17 +51,19 @@ public final class HttpEndpoints implements AutoCloseable {
      * @param listen address to listen on; port 0 means any free port
      * @param notReadyReasons returns what the node waits for before it is ready, each as one
      *     sentence, or an empty list once it is ready; called by several threads
+     * @param security empty serves all pages to everyone, without TLS
      * @throws IOException if the server cannot listen there; the message is for the operator
      */
     public static HttpEndpoints start(
             HostPort listen,
             PrometheusMeterRegistry registry,
-            Supplier<List<String>> notReadyReasons)
+            Supplier<List<String>> notReadyReasons,
+            Optional<HttpSecurity> security)
             throws IOException {
-        HttpServer server = bind(listen);
+        HttpServer server = bind(listen, security);
         ExecutorService threads = Executors.newFixedThreadPool(THREADS, HttpEndpoints::thread);
         server.setExecutor(threads);
-        server.createContext("/", new PageHandler(pages(registry, notReadyReasons)));
+        server.createContext("/", new PageHandler(pages(registry, notReadyReasons, security)));
         server.start();
         return new HttpEndpoints(server, threads, listen.withPort(server.getAddress().getPort()));
     }
@@ -69,11 +75,22 @@ public final class HttpEndpoints implements AutoCloseable {
     }
 
     private static List<Page> pages(
-            PrometheusMeterRegistry registry, Supplier<List<String>> notReadyReasons) {
+            PrometheusMeterRegistry registry,
+            Supplier<List<String>> notReadyReasons,
+            Optional<HttpSecurity> security) {
         return List.of(
-                new Page("/metrics", accept -> Scrape.of(registry, accept)),
-                new Page("/healthz", accept -> Answer.text(200, "alive\n")),
-                new Page("/readyz", accept -> readiness(notReadyReasons.get())));
+                new Page(
+                        "/metrics",
+                        request ->
+                                security.flatMap(guard -> guard.refuse(request))
+                                        .orElseGet(() -> scrape(registry, request))),
+                new Page("/healthz", request -> Answer.text(200, "alive\n")),
+                new Page("/readyz", request -> readiness(notReadyReasons.get())));
+    }
+
+    private static Answer scrape(PrometheusMeterRegistry registry, HttpExchange request) {
+        return Scrape.of(
+                registry, Objects.toString(request.getRequestHeaders().getFirst("Accept"), ""));
     }
 
     private static Answer readiness(List<String> reasons) {
@@ -82,7 +99,8 @@ public final class HttpEndpoints implements AutoCloseable {
                 : Answer.text(503, "not ready:\n" + String.join("\n", reasons) + "\n");
     }
 
-    private static HttpServer bind(HostPort listen) throws IOException {
+    private static HttpServer bind(HostPort listen, Optional<HttpSecurity> security)
+            throws IOException {
         InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
         if (address.isUnresolved()) {
             throw new IOException(
@@ -91,7 +109,12 @@ public final class HttpEndpoints implements AutoCloseable {
                             + ": the host has no address; check http.listen");
         }
         try {
-            return HttpServer.create(address, BACKLOG);
+            if (security.isEmpty()) {
+                return HttpServer.create(address, BACKLOG);
+            }
+            HttpsServer server = HttpsServer.create(address, BACKLOG);
+            server.setHttpsConfigurator(security.get().configurator());
+            return server;
         } catch (BindException e) {
             throw new IOException(
                     "cannot serve HTTP on "

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.http;
 
+import com.sun.net.httpserver.HttpExchange;
 import java.util.function.Function;
 
 /**
  * Page that is served under a path.
  *
- * @param content returns the page for the {@code Accept} header of a request, which is empty if
- *     there is none
+ * @param content returns the page for a request
  */
-record Page(String path, Function<String, Answer> content) {}
+record Page(String path, Function<HttpExchange, Answer> content) {}

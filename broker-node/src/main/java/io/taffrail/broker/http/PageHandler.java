@@ -38,8 +38,7 @@ record PageHandler(List<Page> pages) implements HttpHandler {
             return Answer.text(405, "only GET and HEAD are allowed\n");
         }
         try {
-            String accept = exchange.getRequestHeaders().getFirst("Accept");
-            return page.get().content().apply(accept == null ? "" : accept);
+            return page.get().content().apply(exchange);
         } catch (RuntimeException e) {
             LOG.error("cannot create the page {}", path, e);
             return Answer.text(500, "internal error; the log of this node has the cause\n");

@@ -86,6 +86,11 @@ public final class Broker implements AutoCloseable {
         return services.definitions();
     }
 
+    /** Returns the metadata that is in effect on this broker. */
+    MetadataImage image() {
+        return links.cluster().image();
+    }
+
     /** Returns the figures of the consumer groups that this broker coordinates. */
     GroupFigures groupFigures() {
         return services.groupFigures();

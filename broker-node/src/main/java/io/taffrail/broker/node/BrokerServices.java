@@ -183,7 +183,8 @@ final class BrokerServices implements AutoCloseable {
                         setting.brokerId(),
                         links.controllers()::ids,
                         config.topics().defaults(),
-                        config.limits().api().maxRequestBytes()),
+                        config.limits().api().maxRequestBytes(),
+                        config.security()),
                 setting.threads().timer());
     }
 

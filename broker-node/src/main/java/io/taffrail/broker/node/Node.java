@@ -9,6 +9,8 @@ import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.Role;
 import io.taffrail.broker.http.HttpEndpoints;
 import io.taffrail.broker.http.ProcessMetrics;
+import io.taffrail.broker.peer.NettyChannelFactory;
+import io.taffrail.broker.security.NodeSecurity;
 import io.taffrail.broker.server.ApiListenException;
 import io.taffrail.broker.server.ApiServer;
 import io.taffrail.broker.server.ApiServices;
@@ -20,6 +22,8 @@ import io.taffrail.controller.ControllerNode;
 import io.taffrail.controller.ControllerPeer;
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.ControllerStartException;
+import io.taffrail.controller.RaftTls;
+import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
@@ -53,6 +57,7 @@ public final class Node implements AutoCloseable {
     private final NodeMetrics metrics = new NodeMetrics(registry);
     private final DataDirectory directory;
     private final List<AutoCloseable> started = new ArrayList<>(); // closed in reverse order
+    private final Optional<NodeSecurity> security;
     private final Optional<ControllerNode> controller;
     private final Optional<Broker> broker;
     private final ApiServer api;
@@ -97,7 +102,7 @@ public final class Node implements AutoCloseable {
 
     private Node(
             NodeConfig config,
-            NodeEnvironment environment,
+            NodeEnvironment given,
             DataDirectory directory,
             Consumer<String> onDeath)
             throws NodeStartException {
@@ -108,6 +113,12 @@ public final class Node implements AutoCloseable {
         started.add(registry::close);
         started.add(ProcessMetrics.bindTo(registry));
         try {
+            security = startSecurity(given.clock());
+            NodeEnvironment environment =
+                    security.flatMap(NodeSecurity::peers)
+                            .map(NettyChannelFactory::new)
+                            .map(given::withConnections)
+                            .orElse(given);
             HostPort listen = withPort(config.listen().api());
             controller =
                     config.has(Role.CONTROLLER)
@@ -130,7 +141,12 @@ public final class Node implements AutoCloseable {
             registerMetrics(environment);
             api = startApi(listen, acceptedConnections(environment));
             started.add(api);
-            http = HttpEndpoints.start(config.listen().http(), registry, this::notReadyReasons);
+            http =
+                    HttpEndpoints.start(
+                            config.listen().http(),
+                            registry,
+                            this::notReadyReasons,
+                            security.flatMap(NodeSecurity::http));
             started.add(http);
             broker.ifPresent(each -> each.join(api::setServing));
             if (broker.isPresent()) {
@@ -143,6 +159,29 @@ public final class Node implements AutoCloseable {
             close();
             throw e;
         }
+    }
+
+    private Optional<NodeSecurity> startSecurity(Clock clock) throws IOException {
+        if (config.security().isEmpty()) {
+            return Optional.empty();
+        }
+        NodeSecurity secured =
+                new NodeSecurity(config.security().get(), this::image, clock, registry);
+        started.add(secured);
+        secured.start(threads.executors().timer(), threads.executors().notes());
+        return Optional.of(secured);
+    }
+
+    private MetadataImage image() {
+        return broker.isPresent() ? broker.get().image() : controller.orElseThrow().image();
+    }
+
+    private static RaftTls raftTls(NodeSecurity secured) {
+        return new RaftTls(
+                secured.raft(),
+                secured.config().acceptsPlaintext(),
+                secured.config().connectsWithTls(),
+                secured::onRaftRefusal);
     }
 
     private void registerMetrics(NodeEnvironment environment) {
@@ -192,7 +231,8 @@ public final class Node implements AutoCloseable {
                 config.limits().api().withMaxConnections(connections),
                 services,
                 metrics,
-                broker.map(Broker::allocator).orElse(PooledByteBufAllocator.DEFAULT));
+                broker.map(Broker::allocator).orElse(PooledByteBufAllocator.DEFAULT),
+                security.map(NodeSecurity::api));
     }
 
     private ControllerNode startController(
@@ -220,7 +260,8 @@ public final class Node implements AutoCloseable {
                                 environment.clock(),
                                 environment.connections()::open,
                                 new Home(),
-                                onDeath));
+                                onDeath,
+                                security.map(Node::raftTls)));
         node.registerMetrics(registry);
         return node;
     }

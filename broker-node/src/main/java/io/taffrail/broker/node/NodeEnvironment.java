@@ -37,10 +37,7 @@ public record NodeEnvironment(
             new NodeEnvironment(
                     new NioFileSystem(), Machine.LOCAL, Clock.SYSTEM, new NettyChannelFactory());
 
-    /**
-     * Creates an environment with a real network. A self-test decides how entries of the log reach
-     * it.
-     */
+    /** Creates an environment with a real network. */
     public NodeEnvironment(
             FileSystem files, Machine machine, Clock clock, ChannelFactory connections) {
         this(
@@ -52,5 +49,10 @@ public record NodeEnvironment(
                 ReplicaRules.PROTOCOL,
                 ImageRule.PROTOCOL,
                 CoordinatorRules.PROTOCOL);
+    }
+
+    NodeEnvironment withConnections(ChannelFactory other) {
+        return new NodeEnvironment(
+                files, machine, clock, other, servingPath, rules, images, groups);
     }
 }

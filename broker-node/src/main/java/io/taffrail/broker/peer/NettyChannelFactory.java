@@ -2,14 +2,15 @@
 package io.taffrail.broker.peer;
 
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
+import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Factory of connections over the network, in plaintext. */
+/** Factory of connections over the network. */
 public final class NettyChannelFactory implements ChannelFactory {
     /** Maximum size of an entry, and of the fields around it. Senders have smaller limits. */
     private static final int MAX_MESSAGE_BYTES = 257 << 20;
@@ -21,10 +22,20 @@ public final class NettyChannelFactory implements ChannelFactory {
 
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(5);
 
+    private final Optional<SslContext> tls;
+
+    /** Creates a factory of connections in plaintext. */
+    public NettyChannelFactory() {
+        tls = Optional.empty();
+    }
+
+    public NettyChannelFactory(SslContext tls) {
+        this.tls = Optional.of(tls);
+    }
+
     @Override
     public ManagedChannel open(HostPort address) {
-        return SocketOptions.apply(NettyChannelBuilder.forAddress(address.host(), address.port()))
-                .usePlaintext()
+        return SocketOptions.channel(address, tls)
                 .disableRetry() // P14: gRPC must not repeat a lost write on its own
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())

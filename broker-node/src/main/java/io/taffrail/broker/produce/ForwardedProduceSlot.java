@@ -65,9 +65,9 @@ final class ForwardedProduceSlot implements ProduceSlot, ProduceLink.SlotListene
     @Override
     public void take(WriteRequest request) {
         if (closed || ending.isPresent()) {
-            parts.flow().released(request.bytes());
+            parts.flow().released(request.heapBytes());
         } else if (unanswered.size() >= parts.services().limits().maxInFlight()) {
-            parts.flow().released(request.bytes());
+            parts.flow().released(request.heapBytes());
             refuse(
                     StatusTranslator.toStatus(
                             ProduceSlot.tooManyInFlight(parts.services().limits())));
@@ -76,7 +76,7 @@ final class ForwardedProduceSlot implements ProduceSlot, ProduceLink.SlotListene
             link.send(
                     numberThere,
                     request.withoutOpen(),
-                    () -> parts.flow().released(request.bytes()));
+                    () -> parts.flow().released(request.heapBytes()));
         }
     }
 

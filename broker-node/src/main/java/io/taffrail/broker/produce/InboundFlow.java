@@ -16,12 +16,12 @@ final class InboundFlow {
     }
 
     /** Called when a request has arrived. */
-    void received(int bytes) {
+    void received(long bytes) {
         waitingBytes += bytes;
     }
 
     /** Called when a request is in the log or was dropped. */
-    void released(int bytes) {
+    void released(long bytes) {
         waitingBytes -= bytes;
     }
 
@@ -32,5 +32,9 @@ final class InboundFlow {
 
     boolean acceptsMore() {
         return !stopped && waitingBytes < maxWaitingBytes;
+    }
+
+    long waitingBytes() {
+        return waitingBytes;
     }
 }

@@ -153,9 +153,9 @@ final class LeaderProduceSlot implements ProduceSlot {
     @Override
     public void take(WriteRequest request) {
         if (isEnding()) {
-            parts.flow().released(request.bytes());
+            parts.flow().released(request.heapBytes());
         } else if (inFlight() >= parts.services().limits().maxInFlight()) {
-            parts.flow().released(request.bytes());
+            parts.flow().released(request.heapBytes());
             refuse(
                     StatusTranslator.toStatus(
                             ProduceSlot.tooManyInFlight(parts.services().limits())));
@@ -250,7 +250,7 @@ final class LeaderProduceSlot implements ProduceSlot {
     }
 
     private void onAppended(WriteRequest request, AppendTicket ticket) {
-        parts.flow().released(request.bytes());
+        parts.flow().released(request.heapBytes());
         if (failed) {
             return; // an earlier request failed meanwhile
         }
@@ -310,7 +310,7 @@ final class LeaderProduceSlot implements ProduceSlot {
     }
 
     private void discardWaiting() {
-        waiting.forEach(request -> parts.flow().released(request.bytes()));
+        waiting.forEach(request -> parts.flow().released(request.heapBytes()));
         waiting.clear();
     }
 

@@ -93,9 +93,10 @@ final class ProduceStream
             return;
         }
         if (slots.mayUse(message.value().getSlot())) {
-            flow.received(message.bytes());
-            long nowNanos = services.clock().nanoTime();
-            take(new WriteRequest(message.value(), message.raw(), nowNanos));
+            WriteRequest request =
+                    new WriteRequest(message.value(), message.raw(), services.clock().nanoTime());
+            flow.received(request.heapBytes());
+            take(request);
         } else {
             end(
                     StatusTranslator.toStatus(
@@ -120,6 +121,11 @@ final class ProduceStream
         }
         // Stop reading from a client that does not read its answers. They would pile up here.
         return flow.acceptsMore() && stream.isReady();
+    }
+
+    @Override
+    public long heldBytes() {
+        return slots.heapBytes() + flow.waitingBytes();
     }
 
     @Override
@@ -179,7 +185,7 @@ final class ProduceStream
         if (slot.isPresent()) {
             take(request, slot.get(), broken);
         } else if (!request.opens() && slots.wasClosed(request.slot())) {
-            flow.released(request.bytes()); // sent before the client learned that it was closed
+            flow.released(request.heapBytes()); // sent before the client learned that it was closed
         } else {
             takeFirst(request, broken);
         }
@@ -187,13 +193,13 @@ final class ProduceStream
 
     private void take(WriteRequest request, ProduceSlot slot, Optional<LogFailure> broken) {
         if (broken.isPresent()) {
-            flow.released(request.bytes());
+            flow.released(request.heapBytes());
             slot.refuse(StatusTranslator.toStatus(broken.get()));
         } else if (request.hasRecords()) {
             services.observer().received(request.bytes());
             slot.take(request);
         } else {
-            flow.released(request.bytes());
+            flow.released(request.heapBytes());
         }
     }
 
@@ -202,7 +208,7 @@ final class ProduceStream
         try {
             terms = terms(request, broken);
         } catch (RefusedException e) {
-            flow.released(request.bytes());
+            flow.released(request.heapBytes());
             closed(request.slot(), StatusTranslator.toStatus(e.failure()));
             return;
         }

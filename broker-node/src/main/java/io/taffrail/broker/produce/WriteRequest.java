@@ -3,6 +3,7 @@ package io.taffrail.broker.produce;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.RecordBatchTranslator;
+import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.model.LogFailure;
@@ -23,8 +24,22 @@ import java.util.function.IntUnaryOperator;
  * @param receivedNanos time of arrival
  */
 record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos) {
+    private static final int OBJECT_BYTES = 64;
+
     int bytes() {
         return raw.size();
+    }
+
+    /**
+     * Returns the approximate memory of the request. With tiny records, it is far more than its
+     * size.
+     */
+    long heapBytes() {
+        long objects = message.getBatchesCount();
+        for (NewRecord record : message.getRecordsList()) {
+            objects += 1 + record.getHeadersCount();
+        }
+        return bytes() + objects * OBJECT_BYTES;
     }
 
     /**

@@ -8,6 +8,7 @@ import java.time.Duration;
  *
  * @param maxConnections maximum number of connections from clients and other brokers, at least 1;
  *     further ones are closed at once
+ * @param maxConnectionsPerAddress the same for one IP address
  * @param maxStreamsPerConnection maximum number of calls at the same time on one connection, at
  *     least 1; clients delay further calls
  * @param maxRequestBytes maximum size of a message, at least 1024; larger ones end the call with
@@ -19,16 +20,24 @@ import java.time.Duration;
  */
 public record ApiLimits(
         int maxConnections,
+        int maxConnectionsPerAddress,
         int maxStreamsPerConnection,
         int maxRequestBytes,
         Duration connectionAge,
         Duration stopGrace) {
     /** Limits of a broker without configuration. */
     public static final ApiLimits DEFAULTS =
-            new ApiLimits(10_000, 10_000, 16 << 20, Duration.ofMinutes(30), Duration.ofSeconds(10));
+            new ApiLimits(
+                    10_000,
+                    Integer.MAX_VALUE,
+                    10_000,
+                    16 << 20,
+                    Duration.ofMinutes(30),
+                    Duration.ofSeconds(10));
 
     public ApiLimits {
         atLeast(1, maxConnections, "connections");
+        atLeast(1, maxConnectionsPerAddress, "connections of an address");
         atLeast(1, maxStreamsPerConnection, "streams of a connection");
         atLeast(1 << 10, maxRequestBytes, "bytes of a request");
         atLeast(1, connectionAge.toMillis(), "milliseconds of a connection's age");
@@ -38,7 +47,12 @@ public record ApiLimits(
     /** Returns these limits with another number of connections. */
     public ApiLimits withMaxConnections(int connections) {
         return new ApiLimits(
-                connections, maxStreamsPerConnection, maxRequestBytes, connectionAge, stopGrace);
+                connections,
+                maxConnectionsPerAddress,
+                maxStreamsPerConnection,
+                maxRequestBytes,
+                connectionAge,
+                stopGrace);
     }
 
     private static void atLeast(long least, long value, String what) {

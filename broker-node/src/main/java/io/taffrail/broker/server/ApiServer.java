@@ -18,6 +18,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.taffrail.api.transport.SocketOptions;
+import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.ConnectionLifetimes;
 import io.taffrail.broker.connection.ConnectionLimit;
 import io.taffrail.broker.connection.EndsWithConnection;
@@ -29,6 +30,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 
@@ -41,12 +43,16 @@ public final class ApiServer implements AutoCloseable {
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration PERMITTED_PING_INTERVAL = Duration.ofSeconds(10);
     private static final Duration FORCED_STOP = Duration.ofSeconds(2);
+    private static final Duration HANDSHAKE = Duration.ofSeconds(10);
+    private static final int MAX_HEADER_BYTES =
+            16 << 10; // tokens with many claims exceed the usual 8 KiB
     private static final int CHANNELZ_PAGE_SIZE = 100;
 
     /** Name under which health checks ask about the node as a whole. */
     private static final String OVERALL = "";
 
     private final ApiLimits limits;
+    private final Optional<ApiSecurity> security;
     private final ConnectionLimit connections;
     private final ConnectionLifetimes lifetimes;
     private final EventLoops eventLoops = EventLoops.start();
@@ -59,9 +65,12 @@ public final class ApiServer implements AutoCloseable {
             ApiLimits limits,
             ApiServices services,
             CallObserver observer,
-            ByteBufAllocator allocator) {
+            ByteBufAllocator allocator,
+            Optional<ApiSecurity> security) {
         this.limits = limits;
-        this.connections = new ConnectionLimit(limits.maxConnections());
+        this.security = security;
+        this.connections =
+                new ConnectionLimit(limits.maxConnections(), limits.maxConnectionsPerAddress());
         this.lifetimes =
                 new ConnectionLifetimes(
                         limits.connectionAge(),
@@ -95,6 +104,7 @@ public final class ApiServer implements AutoCloseable {
      *
      * @param listen address; with port 0, the system chooses a free port
      * @param allocator allocator for the buffers of connections, including those that are sent
+     * @param security TLS and access control; empty lets every caller do everything
      * @throws ApiListenException if the address is in use or does not belong to this machine
      */
     public static ApiServer start(
@@ -102,9 +112,10 @@ public final class ApiServer implements AutoCloseable {
             ApiLimits limits,
             ApiServices services,
             CallObserver observer,
-            ByteBufAllocator allocator)
+            ByteBufAllocator allocator,
+            Optional<ApiSecurity> security)
             throws ApiListenException {
-        ApiServer api = new ApiServer(listen, limits, services, observer, allocator);
+        ApiServer api = new ApiServer(listen, limits, services, observer, allocator, security);
         try {
             api.server.start();
             return api;
@@ -115,13 +126,18 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private ServerServiceDefinition guarded(ServerServiceDefinition service) {
-        return MalformedRequests.refusedBefore(service, limits.maxRequestBytes());
+        return MalformedRequests.refusedBefore(
+                security.map(gate -> ServerInterceptors.intercept(service, gate)).orElse(service),
+                limits.maxRequestBytes());
     }
 
     private NettyServerBuilder transport(HostPort listen, ByteBufAllocator allocator) {
         InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
         return SocketOptions.apply(NettyServerBuilder.forAddress(address))
                 .directExecutor()
+                .protocolNegotiator(new ApiNegotiator(security, new ClientMemory()))
+                .handshakeTimeout(HANDSHAKE.toMillis(), TimeUnit.MILLISECONDS)
+                .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .bossEventLoopGroup(eventLoops.acceptor())
                 .workerEventLoopGroup(eventLoops.workers())
                 .channelFactory(this::listeningChannel)

@@ -53,7 +53,7 @@ final class MalformedRequests {
                 };
         return ServerMethodDefinition.create(
                 method.toBuilder(
-                                Received.marshaller(method.getRequestMarshaller(), maxBytes),
+                                Received.marshaller(method, maxBytes),
                                 method.getResponseMarshaller())
                         .build(),
                 guard);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.server;
 
+import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -31,12 +32,14 @@ sealed interface Received<Q> {
     }
 
     /**
-     * Returns a marshaller that reads like {@code generated} but returns errors instead of throwing
-     * them.
+     * Returns a marshaller that reads like that of the method but returns errors instead of
+     * throwing them.
      *
      * @param maxBytes maximum size of a request after decompression
      */
-    static <Q> Marshaller<Received<Q>> marshaller(Marshaller<Q> generated, int maxBytes) {
+    static <Q> Marshaller<Received<Q>> marshaller(MethodDescriptor<Q, ?> method, int maxBytes) {
+        Marshaller<Q> generated = method.getRequestMarshaller();
+
         return new Marshaller<>() {
             @Override
             public InputStream stream(Received<Q> value) {
@@ -46,7 +49,8 @@ sealed interface Received<Q> {
             @Override
             public Received<Q> parse(InputStream stream) {
                 try {
-                    return new Parsed<>(generated.parse(RequestSize.limited(stream, maxBytes)));
+                    return new Parsed<>(
+                            generated.parse(RequestSize.limited(stream, method, maxBytes)));
                 } catch (StatusRuntimeException e) {
                     return new Refused<>(
                             e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED

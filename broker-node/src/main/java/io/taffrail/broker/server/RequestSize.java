@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.server;
 
+import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.io.FilterInputStream;
@@ -15,7 +21,8 @@ import java.io.InputStream;
 
 /**
  * Size of the message that a call receives at present. Refuses the call as soon as a message grows
- * above the limit, so that no more than the limit is buffered.
+ * above the limit, so that no more than the limit is buffered. Also counts it in {@link
+ * ClientMemory}.
  *
  * <p>gRPC's own limit does not do: its answer has no details, and once response headers were sent,
  * the client sees CANCELLED without a reason. Used on the connection's event loop only.
@@ -23,8 +30,17 @@ import java.io.InputStream;
 final class RequestSize extends ServerStreamTracer {
     private static final Context.Key<RequestSize> OF_CALL = Context.key("request-size");
 
+    /** Size up to which a request is harmless, however many fields it has. */
+    private static final int SMALL_BYTES = 1 << 10;
+
+    private static final long MAX_PARSED_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
     private final int maxBytes;
+    private ClientMemory.Holding memory = ClientMemory.holding(Attributes.EMPTY);
+    private boolean unary;
+    private long keptBytes; // of a unary request, which its handler keeps until it answers
     private long bytes;
+    private boolean closed;
     private Runnable refusal = () -> {};
 
     private RequestSize(int maxBytes) {
@@ -53,7 +69,7 @@ final class RequestSize extends ServerStreamTracer {
 
     @Override
     public Context filterContext(Context context) {
-        return context.withValue(OF_CALL, this);
+        return context.withValues(OF_CALL, this, ClientMemory.OF_CALL, () -> memory);
     }
 
     @Override
@@ -65,9 +81,39 @@ final class RequestSize extends ServerStreamTracer {
     public void inboundWireSize(long more) {
         boolean fitted = bytes <= maxBytes;
         bytes += more;
+        hold();
         if (fitted && bytes > maxBytes) {
             refusal.run();
         }
+    }
+
+    @Override
+    public void serverCallStarted(ServerCallInfo<?, ?> call) {
+        memory = ClientMemory.holding(call.getAttributes());
+        unary = call.getMethodDescriptor().getType().clientSendsOneMessage();
+    }
+
+    @Override
+    public void inboundMessageRead(int number, long wireBytes, long plainBytes) {
+        keptBytes += unary && plainBytes < 0 ? bytes : 0; // compressed until the client half-closes
+        bytes = 0;
+        hold();
+    }
+
+    @Override
+    public void inboundUncompressedSize(long more) {
+        keptBytes += unary ? more : 0;
+        hold();
+    }
+
+    @Override
+    public void streamClosed(Status status) {
+        closed = true;
+        hold();
+    }
+
+    private void hold() {
+        memory.set(closed ? 0 : bytes + 2 * keptBytes); // as received, and parsed
     }
 
     /** Returns the answer to a message that is too large. */
@@ -82,11 +128,30 @@ final class RequestSize extends ServerStreamTracer {
     }
 
     /**
-     * Returns the stream of a message, limited if it is compressed. Such a stream throws {@link
-     * #exceeded} when it has given more than the limit.
+     * Returns the stream of a message of the current call, which may then be parsed.
+     *
+     * @throws StatusRuntimeException if decompressing or parsing makes it too large
      */
-    static InputStream limited(InputStream message, int maxBytes) {
-        return message instanceof KnownLength ? message : new Limited(message, maxBytes);
+    static InputStream limited(InputStream message, MethodDescriptor<?, ?> method, int maxBytes) {
+        if (ofCurrentCall().memory.isEvicted()) {
+            throw Status.RESOURCE_EXHAUSTED.asRuntimeException();
+        }
+        ReceivedMessage received =
+                ReceivedMessage.read(
+                        message instanceof KnownLength ? message : new Limited(message, maxBytes));
+        if (received.bytes().size() > SMALL_BYTES
+                && method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema) {
+            long parsedBytes =
+                    ParsedSize.of(received.bytes(), schema.getMethodDescriptor().getInputType());
+            if (parsedBytes > MAX_PARSED_BYTES) {
+                throw StatusTranslator.toException(
+                        LogFailure.of(
+                                LogError.REQUEST_TOO_LARGE,
+                                "a message of this call has too many fields for this node's heap; send less at a time"));
+            }
+            ofCurrentCall().inboundUncompressedSize(parsedBytes);
+        }
+        return received.asStream();
     }
 
     private static final class Limited extends FilterInputStream {

@@ -6,6 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.connection.CallEnd;
+import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.StreamLifetime;
 import java.time.Duration;
 import java.util.concurrent.Executor;
@@ -23,6 +24,8 @@ public final class ServerStream<Q, R> {
     private final ServerCall<Q, R> call;
     private final StreamThread thread;
     private final ScheduledExecutorService timer;
+    private final ClientMemory.Holding memory;
+
     private StreamHandler<Q> handler; // set by serve
     private Subscription lifetime = () -> {};
     private Future<?> ticking; // null before startTicking
@@ -41,6 +44,7 @@ public final class ServerStream<Q, R> {
         this.call = call;
         this.thread = StreamThread.current(fallback);
         this.timer = timer;
+        this.memory = ClientMemory.holding(call.getAttributes());
     }
 
     /** Starts to serve the call. Returns the listener for gRPC. */
@@ -126,14 +130,15 @@ public final class ServerStream<Q, R> {
 
     /** Runs a task that may block on {@code worker}. An exception ends the stream. */
     public void runOn(Executor worker, Runnable task) {
-        worker.execute(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (Throwable e) {
-                        later(() -> fail(e));
-                    }
-                });
+        memory.inTurns(worker)
+                .execute(
+                        () -> {
+                            try {
+                                task.run();
+                            } catch (Throwable e) {
+                                later(() -> fail(e));
+                            }
+                        });
     }
 
     private void runUnlessOver(Runnable task, Runnable otherwise) {
@@ -171,6 +176,7 @@ public final class ServerStream<Q, R> {
             fail(e);
             return;
         }
+        memory.set(over ? 0 : handler.heldBytes());
         if (acceptsMore && !requested && !over) {
             requested = true;
             call.request(1); // last, because gRPC may deliver the next request from inside
@@ -250,6 +256,7 @@ public final class ServerStream<Q, R> {
             return;
         }
         over = true;
+        memory.set(0);
         lifetime.close();
         if (ticking != null) {
             ticking.cancel(false);

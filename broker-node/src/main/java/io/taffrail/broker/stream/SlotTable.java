@@ -15,6 +15,9 @@ import java.util.Set;
  * the slot was closed. Belongs to the stream's thread.
  */
 public final class SlotTable<S> {
+    private static final long OPEN_BYTES = 2 << 10;
+    private static final long CLOSED_BYTES = 64;
+
     private final int maxSlots;
     private final Map<Integer, S> slots = new LinkedHashMap<>();
     private final Set<Integer> closed = new LinkedHashSet<>(); // the oldest first
@@ -93,5 +96,10 @@ public final class SlotTable<S> {
         List<S> all = all();
         slots.clear();
         return all;
+    }
+
+    /** Returns an estimate of the heap that the slots occupy. */
+    public long heapBytes() {
+        return slots.size() * OPEN_BYTES + closed.size() * CLOSED_BYTES;
     }
 }

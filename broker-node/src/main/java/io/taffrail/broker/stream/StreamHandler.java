@@ -38,4 +38,9 @@ public interface StreamHandler<Q> {
 
     /** Called when the transport has sent or dropped all responses of a stream that has ended. */
     default void onTransportDone() {}
+
+    /** Returns the approximate heap of the slots and of the requests that wait. */
+    default long heldBytes() {
+        return 0;
+    }
 }

@@ -25,9 +25,9 @@ final class ConfigurationPage {
             If the configuration has errors, the node reports all of them at once, each with its source and the allowed values, and does not
             start. Errors are unknown keys, invalid values (even if another source overrides them), and values that contradict each other.
 
-            **Network.** There is no TLS and no authentication yet. Every program that reaches the ports of a node can read, write and delete
-            everything. Therefore a node listens only on loopback addresses, unless `insecure.listen=true` confirms that only trusted machines
-            can reach its network. An address is `host:port`, with an IPv6 address in brackets: `[::1]:9650`. If a node listens on all
+            **Network.** Until a node [enforces TLS](security.md), every program that reaches its ports can read, write and delete
+            everything. Therefore such a node listens only on loopback addresses, unless `insecure.listen=true` confirms that only trusted
+            machines can reach its network. An address is `host:port`, with an IPv6 address in brackets: `[::1]:9650`. If a node listens on all
             addresses (`0.0.0.0` or `[::]`), set `api.advertised` to the address at which other machines reach it.
 
             **Several nodes.** Each node has its own `node.id`, `data.dir` and addresses. The list of `controllers` is the same on all nodes:

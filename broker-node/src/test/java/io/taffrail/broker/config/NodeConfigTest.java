@@ -6,13 +6,17 @@ import static java.nio.charset.StandardCharsets.UTF_16BE;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.broker.fetch.FetchLimits;
 import io.taffrail.broker.produce.ProduceLimits;
+import io.taffrail.broker.security.CertificateMapping;
+import io.taffrail.broker.security.SecurityConfig;
 import io.taffrail.broker.server.ApiLimits;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import java.io.IOException;
@@ -25,6 +29,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +47,21 @@ final class NodeConfigTest {
                     "log.format=json",
                     "traces.endpoint=https://otel:4318",
                     "traces.ratio=0.25",
+                    "api.max.address.connections=5",
+                    "tls.certificate=c",
+                    "tls.key=k",
+                    "tls.ca=a",
+                    "security.mode=prefer",
+                    "security.nodes=cert:node-*",
+                    "security.administrators=cert:CN=a,O=b, token:c",
+                    "security.certificate.mapping=uri subject",
+                    "jwt.issuer=i",
+                    "jwt.audience=u",
+                    "jwt.keys=https://i/keys",
+                    "jwt.fetch.ca=f",
+                    "jwt.fetch.token.file=t",
+                    "http.metrics.protected=true",
+                    "audit.file=l",
                     "api.listen=0.0.0.0:1",
                     "api.advertised=n3.example.com:2",
                     "raft.listen=[::1]:3",
@@ -136,7 +156,8 @@ final class NodeConfigTest {
                                         ProduceLimits.DEFAULT,
                                         FetchLimits.DEFAULT),
                                 LogFormat.TEXT,
-                                new TracesConfig(Optional.empty(), 1)));
+                                new TracesConfig(Optional.empty(), 1),
+                                Optional.empty()));
     }
 
     @Test
@@ -179,6 +200,7 @@ final class NodeConfigTest {
                                 new LimitsConfig(
                                         new ApiLimits(
                                                 12,
+                                                5,
                                                 13,
                                                 2097152,
                                                 Duration.ofMillis(15000),
@@ -194,7 +216,8 @@ final class NodeConfigTest {
                                                 FetchLimits.DEFAULT.tailAge())),
                                 LogFormat.JSON,
                                 new TracesConfig(
-                                        Optional.of(URI.create("https://otel:4318")), 0.25)));
+                                        Optional.of(URI.create("https://otel:4318")), 0.25),
+                                Optional.of(everySecurityKey())));
     }
 
     @Test
@@ -617,6 +640,61 @@ final class NodeConfigTest {
     void saysWhyOthersCannotConnectToAnAddress() {
         for (String set : List.of("api.advertised=node_1:9650", "controllers=0@node_1:9651:9650")) {
             assertThat(problems(set)).singleElement().asString().contains("has an underscore");
+        }
+    }
+
+    private static SecurityConfig everySecurityKey() {
+        return new SecurityConfig(
+                Path.of("c"),
+                Path.of("k"),
+                Path.of("a"),
+                SecurityConfig.Mode.PREFER,
+                new CertificateMapping(List.of("uri", "subject")),
+                List.of(new NamePattern("cert:node-", true)),
+                List.of(new NamePattern("cert:CN=a,O=b", false), new NamePattern("token:c", false)),
+                Optional.of(
+                        new SecurityConfig.Tokens(
+                                "i",
+                                "u",
+                                URI.create("https://i/keys"),
+                                Optional.of(Path.of("f")),
+                                Optional.of(Path.of("t")))),
+                true,
+                Optional.of(Path.of("l")));
+    }
+
+    private NodeConfig secured(String... more) throws ConfigException {
+        return sets(
+                Stream.concat(
+                                Stream.of(
+                                        "tls.certificate=c",
+                                        "tls.key=k",
+                                        "tls.ca=a",
+                                        "security.nodes=cert:n"),
+                                Stream.of(more))
+                        .toArray(String[]::new));
+    }
+
+    @Test
+    void onlyANodeThatEnforcesTlsListensOnTheNetworkByItself() throws ConfigException {
+        assertThat(secured("raft.listen=0.0.0.0:1").limits().api().maxConnectionsPerAddress())
+                .isEqualTo(1000);
+        assertThatThrownBy(() -> secured("raft.listen=0.0.0.0:1", "security.mode=prefer"))
+                .hasMessageContaining("does not enforce TLS");
+    }
+
+    @Test
+    void refusesSecuritySettingsThatWouldProtectNothing() {
+        assertThatThrownBy(() -> sets("security.mode=enforce"))
+                .hasMessageContaining(
+                        "also needs tls.certificate, tls.key, tls.ca, security.nodes");
+        assertThatThrownBy(() -> secured("jwt.issuer=i"))
+                .hasMessageContaining("also needs jwt.audience, jwt.keys");
+        assertThatThrownBy(() -> secured("jwt.keys=http://example.com/keys"))
+                .hasMessageContaining("https URL");
+        for (String tooWide : List.of("*", "cert:*", "token:node", "cert:a,b")) {
+            assertThatThrownBy(() -> sets("security.nodes=" + tooWide))
+                    .hasMessageContaining("allowed is");
         }
     }
 }

@@ -20,6 +20,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -38,7 +39,9 @@ final class HttpEndpointsTest {
 
     @BeforeEach
     void start() throws IOException {
-        endpoints = HttpEndpoints.start(ANY_PORT, registry, () -> reasons.get().get());
+        endpoints =
+                HttpEndpoints.start(
+                        ANY_PORT, registry, () -> reasons.get().get(), Optional.empty());
     }
 
     @AfterEach
@@ -143,7 +146,7 @@ final class HttpEndpointsTest {
     @Test
     void saysThatThePortIsTaken() {
         HostPort taken = endpoints.address();
-        assertThatThrownBy(() -> HttpEndpoints.start(taken, registry, List::of))
+        assertThatThrownBy(() -> HttpEndpoints.start(taken, registry, List::of, Optional.empty()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("cannot serve HTTP on " + taken)
                 .hasMessageContaining("set http.listen to another address");
@@ -152,7 +155,7 @@ final class HttpEndpointsTest {
     @Test
     void saysThatTheHostHasNoAddress() {
         HostPort nowhere = new HostPort("nowhere.invalid", 0);
-        assertThatThrownBy(() -> HttpEndpoints.start(nowhere, registry, List::of))
+        assertThatThrownBy(() -> HttpEndpoints.start(nowhere, registry, List::of, Optional.empty()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("nowhere.invalid:0: the host has no address");
     }
@@ -180,7 +183,7 @@ final class HttpEndpointsTest {
     void freesThePortWhenClosed() throws Exception {
         HostPort address = endpoints.address();
         endpoints.close();
-        endpoints = HttpEndpoints.start(address, registry, List::of);
+        endpoints = HttpEndpoints.start(address, registry, List::of, Optional.empty());
         assertThat(send(request("/healthz")).statusCode()).isEqualTo(200);
     }
 }

@@ -51,6 +51,7 @@ import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -72,7 +73,7 @@ class ApiServerTest {
     }
 
     private static ApiLimits limits(int connections, Duration age, Duration grace) {
-        return new ApiLimits(connections, 100, 1 << 16, age, grace);
+        return new ApiLimits(connections, connections, 100, 1 << 16, age, grace);
     }
 
     private static RecordingObserver<WatchTopicsResponse> watch(ManagedChannel channel) {
@@ -173,7 +174,8 @@ class ApiServerTest {
                         ApiLimits.DEFAULTS,
                         new ApiServices(List.of(), List.of()),
                         CallObserver.NONE,
-                        PooledByteBufAllocator.DEFAULT)
+                        PooledByteBufAllocator.DEFAULT,
+                        Optional.empty())
                 .close();
     }
 

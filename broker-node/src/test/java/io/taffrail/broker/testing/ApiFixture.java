@@ -31,6 +31,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
@@ -83,7 +84,8 @@ public final class ApiFixture implements AutoCloseable {
                                 internal),
                         (method, code, nanos) ->
                                 endedCalls.add(method.getFullMethodName() + " " + code),
-                        PooledByteBufAllocator.DEFAULT);
+                        PooledByteBufAllocator.DEFAULT,
+                        Optional.empty());
         this.channel = newChannel();
     }
 
@@ -92,7 +94,8 @@ public final class ApiFixture implements AutoCloseable {
                 NODE_ID,
                 () -> List.of(1, 3),
                 new TopicDefaults(Map.of(TopicSetting.RETENTION_MS, "1000")),
-                16 << 20);
+                16 << 20,
+                Optional.empty());
     }
 
     private static List<DirectoryReport.Directory> directories() {

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.connection;
+
+import io.grpc.Attributes;
+import io.grpc.Context;
+import io.netty.util.internal.PlatformDependent;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
+import java.net.SocketAddress;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limit for the memory that all connections occupy: streams, slots, unfinished requests and unsent
+ * responses. Flow control limits each stream, but not their sum. Above the limit, the connection
+ * that occupies the most is closed. Thread-safe.
+ */
+public final class ClientMemory {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientMemory.class);
+
+    /** Key of a connection's share in the attributes of its calls. */
+    public static final Attributes.Key<Share> KEY =
+            Attributes.Key.create("io.taffrail.broker.client-memory");
+
+    /** Key of a holding of the current call, for handlers that do not see its attributes. */
+    public static final Context.Key<Supplier<Holding>> OF_CALL =
+            Context.keyWithDefault("client-memory", () -> holding(Attributes.EMPTY));
+
+    private final long directBytes = PlatformDependent.maxDirectMemory();
+    private final long memoryBytes = Math.min(Runtime.getRuntime().maxMemory(), directBytes);
+    private final BufferPoolMXBean direct =
+            ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                    .filter(pool -> pool.getName().equals("direct"))
+                    .findFirst()
+                    .orElseThrow();
+    private final AtomicLong totalBytes = new AtomicLong();
+    private final Set<Share> shares = ConcurrentHashMap.newKeySet();
+
+    /**
+     * Returns the limit. It is above the half that fetch responses may take. It falls when direct
+     * memory runs out all the same, because a few bytes can keep a large receive buffer alive.
+     */
+    private long limitBytes() {
+        long usedBytes = Math.max(direct.getMemoryUsed(), PlatformDependent.usedDirectMemory());
+        return usedBytes > directBytes / 4 * 3 ? memoryBytes / 16 : memoryBytes / 8 * 5;
+    }
+
+    /**
+     * Returns the share of a new connection.
+     *
+     * @param disconnect closes the connection later, on its own thread
+     */
+    Share open(SocketAddress address, Executor loop, Runnable disconnect) {
+        Share share = new Share(address, new WorkerTurns(loop), disconnect);
+        shares.add(share);
+        return share;
+    }
+
+    /**
+     * Returns a new holding in the share of a call's connection. It counts nowhere if the server
+     * has set none.
+     */
+    public static Holding holding(Attributes call) {
+        return new Holding(call.get(KEY));
+    }
+
+    private synchronized void makeRoom() {
+        if (totalBytes.get() > limitBytes()) {
+            shares.stream().max(Comparator.comparingLong(Share::bytes)).ifPresent(this::evict);
+        }
+    }
+
+    private void evict(Share largest) {
+        LOG.warn(
+                "closing the connection from {}, which occupies {} bytes, because all connections together exceed {}. If that client is not at fault, give this node a larger heap",
+                largest.address,
+                largest.bytes(),
+                limitBytes());
+        largest.evicted = true;
+        largest.stopCounting();
+        largest.disconnect.run();
+    }
+
+    /** Memory of one connection. */
+    public final class Share {
+        private final SocketAddress address;
+        private final WorkerTurns turns;
+        private final Runnable disconnect;
+        private volatile boolean evicted;
+        private long bytes; // guarded by this
+        private boolean counts = true; // guarded by this
+
+        private Share(SocketAddress address, WorkerTurns turns, Runnable disconnect) {
+            this.turns = turns;
+            this.address = address;
+            this.disconnect = disconnect;
+        }
+
+        private synchronized long bytes() {
+            return bytes;
+        }
+
+        void add(long change) {
+            if (count(change) > limitBytes() && change > 0) {
+                makeRoom();
+            }
+        }
+
+        private synchronized long count(long change) {
+            if (!counts) {
+                return 0;
+            }
+            bytes += change;
+            return totalBytes.addAndGet(change);
+        }
+
+        /** Called when the connection is closed, or has proved that it comes from a node. */
+        public synchronized void stopCounting() {
+            count(-bytes);
+            counts = false;
+            shares.remove(this);
+        }
+    }
+
+    /** Part of a share that has one owner, who sets it to 0 in the end. */
+    public static final class Holding {
+        private final Share share; // null: none
+        private long bytes;
+
+        Holding(Share share) {
+            this.share = share;
+        }
+
+        /**
+         * Returns whether the connection is about to be closed. Its last read can still deliver
+         * many requests.
+         */
+        public boolean isEvicted() {
+            return share != null && share.evicted;
+        }
+
+        /** Returns an executor for tasks that create responses. See {@link WorkerTurns}. */
+        public Executor inTurns(Executor workers) {
+            return share == null ? workers : task -> share.turns.execute(workers, task);
+        }
+
+        public void set(long nowBytes) {
+            if (share != null && nowBytes != bytes) {
+                long change = nowBytes - bytes;
+                bytes = nowBytes;
+                share.add(change);
+            }
+        }
+    }
+}

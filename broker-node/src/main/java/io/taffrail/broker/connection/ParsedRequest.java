@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.connection;
+
+import com.google.protobuf.MessageLite;
+import java.util.Optional;
+
+/** Request of a method that has its own parser. Lets interceptors see the message in it. */
+public interface ParsedRequest {
+    /** Returns the message, or empty if the bytes are none. */
+    Optional<MessageLite> parsed();
+
+    /** Returns the size of the encoded message. */
+    int bytes();
+}

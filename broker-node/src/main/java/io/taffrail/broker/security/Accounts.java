@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.model.Clock;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.Rights;
+import io.taffrail.model.cluster.MetadataImage;
+import java.time.Duration;
+import java.util.function.Supplier;
+
+/**
+ * Rights and throttles of the principals that use this broker, according to its current metadata.
+ * Thread-safe.
+ */
+final class Accounts {
+    private final SecurityConfig config;
+    private final Supplier<MetadataImage> metadata;
+    private final Clock clock;
+    private final MeterRegistry registry;
+    private final Cache<String, Account> accounts =
+            CacheBuilder.newBuilder()
+                    .maximumSize(100_000)
+                    .expireAfterAccess(Duration.ofMinutes(10))
+                    .build();
+
+    /** State of one principal under one policy. */
+    record Account(AccessPolicy policy, Rights rights, Throttle throttle) {}
+
+    Accounts(
+            SecurityConfig config,
+            Supplier<MetadataImage> metadata,
+            Clock clock,
+            MeterRegistry registry) {
+        this.config = config;
+        this.metadata = metadata;
+        this.clock = clock;
+        this.registry = registry;
+    }
+
+    MetadataImage image() {
+        return metadata.get();
+    }
+
+    /** Returns whether the caller may use the internal services. */
+    boolean isNode(Caller caller) {
+        return caller.equals(Caller.PLAINTEXT) || config.isNode(caller.principal());
+    }
+
+    /**
+     * Returns whether the rights of the caller are known. A node that has just started has not read
+     * the rules yet.
+     */
+    boolean knows(Caller caller) {
+        return !image().brokers().isEmpty() || isPrivileged(caller);
+    }
+
+    private boolean isPrivileged(Caller caller) {
+        return isNode(caller) || config.isPrivileged(caller.principal());
+    }
+
+    @SuppressWarnings("ReferenceEquality") // comparing all rules would take longer than the request
+    Account of(Caller caller) {
+        Account known = accounts.getIfPresent(caller.principal());
+        return known != null && known.policy == image().access()
+                ? known
+                : accounts.asMap()
+                        .compute(caller.principal(), (principal, old) -> renew(caller, old));
+    }
+
+    private Account renew(Caller caller, Account old) {
+        AccessPolicy policy = image().access();
+        Rights rights = isPrivileged(caller) ? Rights.ALL : policy.rightsOf(caller.principal());
+        boolean sameQuota = old != null && old.rights.quota().equals(rights.quota());
+        return new Account(
+                policy,
+                rights,
+                sameQuota
+                        ? old.throttle
+                        : new Throttle(caller.principal(), rights.quota(), clock, registry));
+    }
+}

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import io.grpc.Context;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.ResourceKind;
+import io.taffrail.model.access.Rights;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Rights of the caller, for handlers that list things. Thread-safe.
+ *
+ * @param rights returns the rights at present
+ * @param onDenial receives a permission that the caller asked for by name and lacks, for the audit
+ *     log
+ */
+public record CallRights(Supplier<Rights> rights, Consumer<Permission> onDenial) {
+    static final Context.Key<CallRights> KEY =
+            Context.keyWithDefault(
+                    "taffrail-rights", new CallRights(() -> Rights.ALL, denied -> {}));
+
+    /**
+     * Returns those of the call that this thread handles. A node without security gives all rights.
+     */
+    public static CallRights current() {
+        return KEY.get();
+    }
+
+    /** Returns the names of the topics or groups that the caller may describe. */
+    public List<NamePattern> visible(ResourceKind kind) {
+        return rights.get().visible(kind);
+    }
+}

@@ -1,0 +1,385 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.MessageOrBuilder;
+import com.google.protobuf.TextFormat;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.ConsumeResponse;
+import io.taffrail.broker.connection.ClientMemory;
+import io.taffrail.broker.connection.ParsedRequest;
+import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.Rights;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+
+/**
+ * Call of an identified client. Checks permissions and quota before the handler sees a request, and
+ * ends the call when they are gone. On the connection's event loop, unless a comment says
+ * otherwise.
+ */
+final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
+    /** Limit of the permissions that one stream remembers. */
+    private static final int MAX_USED = 20_000;
+
+    private static final int PERMISSION_BYTES = 128;
+
+    private final Caller caller;
+    private final MethodAccess access;
+    private final CallEvents<Q> events;
+    private final Accounts accounts;
+    private final AuditLog audit;
+    private final AuditLog.Subject subject;
+    private final Connections.Link link;
+    private final Responses<Q, R> responses;
+    private final ClientMemory.Holding memory;
+    private final Set<Permission> used = new HashSet<>();
+    private final RefusedSlots refusedSlots = new RefusedSlots();
+
+    /** Administrative request whose result is not in the audit log yet. */
+    private final AtomicReference<MessageLite> unaudited = new AtomicReference<>();
+
+    private ServerCall.Listener<Q> handler; // set by start
+    private Runnable onEnd; // set by start
+    private volatile Rights reviewed;
+    private Future<?> delay = CompletableFuture.completedFuture(null);
+    private volatile boolean halfClosed; // only then does a unary handler act
+    private long usedBytes;
+    private boolean first = true;
+    private boolean hasSlots;
+    private boolean released;
+
+    CheckedCall(
+            ServerCall<Q, R> call,
+            Caller caller,
+            MethodAccess access,
+            CallEvents<Q> events,
+            Accounts accounts,
+            AuditLog audit) {
+        this.caller = caller;
+        this.access = access;
+        this.events = events;
+        this.accounts = accounts;
+        this.audit = audit;
+        this.link = call.getAttributes().get(Connections.KEY);
+        this.subject =
+                new AuditLog.Subject(
+                        caller.principal(),
+                        link.address(),
+                        call.getMethodDescriptor().getFullMethodName());
+        this.responses = new Responses<>(call, this::maySend, this::auditChange);
+        this.memory = ClientMemory.holding(call.getAttributes());
+        this.reviewed = rights();
+    }
+
+    /** Starts the handler, with the caller's rights in its context. */
+    void start(Function<ServerCall<Q, R>, ServerCall.Listener<Q>> starter, Runnable whenEnded) {
+        onEnd = whenEnded;
+        CallRights rights =
+                new CallRights(
+                        this::rights,
+                        missing -> link.loop().execute(() -> report(caller.lacks(missing))));
+        handler =
+                Contexts.interceptCall(
+                        Context.current().withValue(CallRights.KEY, rights),
+                        responses,
+                        new Metadata(),
+                        (call, none) -> starter.apply(call));
+    }
+
+    private Rights rights() {
+        return accounts.of(caller).rights();
+    }
+
+    // Requests
+
+    @Override
+    public void onMessage(Q request) {
+        if (responses.hasEnded()) {
+            return;
+        }
+        Optional<MessageLite> message =
+                request instanceof ParsedRequest own
+                        ? own.parsed()
+                        : Optional.of((MessageLite) request);
+        if (message.isEmpty()) {
+            handler.onMessage(request); // which refuses it
+            return;
+        }
+        List<Permission> needed = access.needs().apply(message.get(), accounts.image());
+        int slot = RefusedSlots.slotOf(message.get());
+        hasSlots |= slot != 0;
+        Optional<Permission> missing = missing(needed);
+        if (missing.isPresent()) {
+            deny(message.get(), caller.lacks(missing.get()));
+        } else if (refusedSlots.drops(slot, !needed.isEmpty())) {
+            responses.request(1);
+        } else {
+            remember(needed);
+            throttle(request, message.get(), !needed.isEmpty());
+        }
+    }
+
+    private Optional<Permission> missing(Collection<Permission> needed) {
+        for (Permission permission : needed) {
+            if (!rights().allows(permission)) {
+                return Optional.of(permission);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private void remember(List<Permission> needed) {
+        for (Permission permission : needed) {
+            usedBytes += used.add(permission) ? PERMISSION_BYTES + permission.name().length() : 0;
+        }
+        memory.set(usedBytes);
+        if (hasSlots && used.size() > MAX_USED) {
+            end(
+                    LogFailure.of(
+                            LogError.RECONNECT,
+                            "this stream has used too many topics; open a new one"));
+        }
+    }
+
+    @SuppressWarnings("unchecked") // the response has the type that belongs to the request
+    private void deny(MessageLite request, LogFailure why) {
+        if (RefusedSlots.slotOf(request) == 0) {
+            refuse(why);
+            return;
+        }
+        report(why);
+        responses.sendHeaders(new Metadata());
+        responses.sendMessage((R) refusedSlots.refuse(request, StatusTranslator.toStatus(why)));
+        if (refusedSlots.isFull()) {
+            end(
+                    LogFailure.of(
+                            LogError.RECONNECT,
+                            "too many slots of this stream were refused; open a new one"));
+        } else {
+            responses.request(1);
+        }
+    }
+
+    /**
+     * Passes a request on when the quota allows it. Heartbeats and credit do not count, because
+     * their delay would end sessions.
+     */
+    private void throttle(Q request, MessageLite message, boolean namesResources) {
+        boolean writes = counts(Throttle.Rate.BYTES_IN);
+        int bytes =
+                request instanceof ParsedRequest own ? own.bytes() : message.getSerializedSize();
+        long nanos;
+        try {
+            nanos =
+                    first || writes || namesResources
+                            ? accounts.of(caller)
+                                    .throttle()
+                                    .admit(
+                                            first || writes ? access.bytes() : Optional.empty(),
+                                            bytes)
+                            : 0;
+        } catch (RefusedException e) {
+            refuse(e.failure());
+            return;
+        }
+        first = false;
+        if (nanos == 0) {
+            pass(request, message);
+            return;
+        }
+        events.pause();
+        memory.set(usedBytes + bytes);
+        delay = link.later(nanos, () -> events.resume(() -> pass(request, message)));
+    }
+
+    private boolean counts(Throttle.Rate rate) {
+        return access.bytes().orElse(null) == rate;
+    }
+
+    private void pass(Q request, MessageLite message) {
+        if (!responses.hasEnded()) {
+            memory.set(usedBytes);
+            if (access.audited()) {
+                unaudited.compareAndSet(null, message);
+            }
+            handler.onMessage(request);
+        }
+    }
+
+    @Override
+    public void onHalfClose() {
+        if (!responses.hasEnded()) {
+            halfClosed = true;
+            handler.onHalfClose();
+        }
+    }
+
+    // Responses, on any thread
+
+    private boolean maySend(R response) {
+        if (!counts(Throttle.Rate.BYTES_OUT)) {
+            return true;
+        }
+        Throttle throttle = accounts.of(caller).throttle();
+        if (!(response instanceof StreamResponse streamed)) {
+            throttle.take(Throttle.Rate.BYTES_OUT, ((MessageLite) response).getSerializedSize());
+            return true;
+        }
+        // A member that takes over the id of another one can inherit partitions that it did not ask
+        // for.
+        if (streamed.header() instanceof ConsumeResponse consumed && consumed.hasNext()) {
+            Permission read = Permission.onTopic(Operation.READ, consumed.getNext().getTopic());
+            if (!rights().allows(read)) {
+                refuse(caller.lacks(read));
+                return false;
+            }
+        }
+        throttle.take(Throttle.Rate.BYTES_OUT, streamed.serializedBytes());
+        if (!responses.isHeld()) {
+            holdWhileInDebt(throttle);
+        }
+        return true;
+    }
+
+    /**
+     * Waits for the debt as it is now, not for later debts, so that the streams of a principal take
+     * turns.
+     */
+    private void holdWhileInDebt(Throttle throttle) {
+        try {
+            long nanos = throttle.delayNanos(Throttle.Rate.BYTES_OUT);
+            if (nanos > 0) {
+                responses.hold(true);
+                var unused =
+                        link.later(
+                                nanos,
+                                () -> {
+                                    responses.hold(false);
+                                    onReady();
+                                });
+            }
+        } catch (RefusedException e) {
+            responses.hold(true);
+            link.loop().execute(() -> refuse(e.failure())); // after this response
+        }
+    }
+
+    @Override
+    public void onReady() {
+        if (!released) {
+            handler.onReady();
+        }
+    }
+
+    private void auditChange(Status result) {
+        MessageLite request = unaudited.getAndSet(null);
+        if (request != null) {
+            audit.changed(
+                    subject,
+                    result.getCode().name(),
+                    TextFormat.printer()
+                            .emittingSingleLine(true)
+                            .printToString((MessageOrBuilder) request)
+                            .strip());
+        }
+    }
+
+    // The end
+
+    /**
+     * Ends the call if its token has expired or its permissions are gone. On the thread of the
+     * reviews.
+     */
+    @SuppressWarnings("ReferenceEquality") // rights are the same object until the policy changes
+    void review(long nowMs) {
+        if (access.audited() && halfClosed) {
+            return; // a change that has begun cannot be stopped, and its result belongs in the
+            // audit log
+        }
+        Rights now = rights();
+        if (nowMs >= caller.expiresMs()) {
+            end(
+                    LogFailure.of(
+                            LogError.RECONNECT,
+                            "the token of this call has expired; call again with a new one"));
+        } else if (now != reviewed) {
+            reviewed = now;
+            link.loop().execute(() -> missing(used).map(caller::lacks).ifPresent(this::revoke));
+        }
+    }
+
+    /**
+     * Ends the call. The client of a stream with slots opens them again, and learns then which are
+     * refused.
+     */
+    private void revoke(LogFailure why) {
+        audit.refused(subject, why);
+        end(hasSlots ? LogFailure.of(LogError.RECONNECT, why.message()) : why);
+    }
+
+    private void refuse(LogFailure why) {
+        report(why);
+        end(why);
+    }
+
+    private void report(LogFailure why) {
+        audit.refused(subject, why);
+        link.onRefusal();
+    }
+
+    /**
+     * Ends the call. Its handler stops at once, even if the client reads nothing more. From any
+     * thread.
+     */
+    private void end(LogFailure why) {
+        if (responses.end(why)) {
+            link.loop().execute(this::onCancel);
+        }
+    }
+
+    @Override
+    public void onCancel() {
+        if (release()) {
+            handler.onCancel();
+        }
+    }
+
+    @Override
+    public void onComplete() {
+        if (responses.hasEnded()) {
+            onCancel();
+        } else if (release()) {
+            handler.onComplete();
+        }
+    }
+
+    private boolean release() {
+        if (released) {
+            return false;
+        }
+        released = true;
+        delay.cancel(false);
+        memory.set(0);
+        auditChange(Status.CANCELLED);
+        onEnd.run();
+        return true;
+    }
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
+import io.grpc.Attributes;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
+import io.taffrail.broker.connection.TransportMemory;
+import io.taffrail.model.Clock;
+import io.taffrail.model.access.NamePattern;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * Connections of a secured node. Slows down addresses that connect or are refused very often,
+ * because both cost more here than there. Thread-safe.
+ */
+final class Connections {
+    static final Attributes.Key<Link> KEY = Attributes.Key.create("io.taffrail.broker.link");
+
+    private static final int CONNECTIONS_PER_SECOND = 20;
+    private static final int REFUSALS_PER_SECOND = 50;
+    private static final Duration BURST = Duration.ofSeconds(20);
+
+    /** Time in which a connection must prove an identity. Also the longest pause. */
+    private static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private record Address(RateLimit connections, RateLimit refusals) {}
+
+    private final Clock clock;
+    private final LoadingCache<InetAddress, Address> addresses;
+    private final AtomicInteger plaintext = new AtomicInteger();
+
+    Connections(Clock clock, MeterRegistry registry) {
+        this.clock = clock;
+        this.addresses =
+                CacheBuilder.newBuilder()
+                        .maximumSize(50_000)
+                        .expireAfterAccess(Duration.ofMinutes(1))
+                        .build(
+                                CacheLoader.from(
+                                        () ->
+                                                new Address(
+                                                        new RateLimit(
+                                                                CONNECTIONS_PER_SECOND,
+                                                                BURST,
+                                                                clock.nanoTime()),
+                                                        new RateLimit(
+                                                                REFUSALS_PER_SECOND,
+                                                                BURST,
+                                                                clock.nanoTime()))));
+        Gauge.builder("taffrail.security.plaintext.connections", plaintext, AtomicInteger::get)
+                .description("Open connections to the API that are served without TLS")
+                .register(registry);
+    }
+
+    Link open(Channel channel) {
+        Link link = new Link(channel);
+        link.slowDown(link.limits().connections);
+        link.deadline = link.later(PATIENCE.toNanos(), () -> TransportMemory.abort(channel));
+        channel.closeFuture().addListener(closed -> link.deadline.cancel(false));
+        return link;
+    }
+
+    /** One connection. Belongs to its event loop. */
+    final class Link {
+        private final Channel channel;
+        private final InetSocketAddress address;
+        private Future<?> deadline; // set by open
+        private Future<?> pause = CompletableFuture.completedFuture(null);
+        private Optional<Caller> own = Optional.empty();
+
+        private Link(Channel channel) {
+            this.channel = channel;
+            this.address = (InetSocketAddress) channel.remoteAddress();
+        }
+
+        SocketAddress address() {
+            return address;
+        }
+
+        Executor loop() {
+            return channel.eventLoop();
+        }
+
+        /** Runs a task on the event loop after a delay. From any thread. */
+        Future<?> later(long nanos, Runnable task) {
+            return channel.eventLoop().schedule(task, nanos, TimeUnit.NANOSECONDS);
+        }
+
+        /** Returns the caller of calls without a token, if there was such a call before. */
+        Optional<Caller> own() {
+            return own;
+        }
+
+        void onIdentified(Caller caller) {
+            deadline.cancel(false);
+            if (own.isPresent() || caller.principal().startsWith(NamePattern.TOKEN)) {
+                return;
+            }
+            own = Optional.of(caller);
+            if (caller.equals(Caller.PLAINTEXT)) {
+                plaintext.incrementAndGet();
+                channel.closeFuture().addListener(closed -> plaintext.decrementAndGet());
+            }
+        }
+
+        void onRefusal() {
+            slowDown(limits().refusals);
+        }
+
+        private Address limits() {
+            return addresses.getUnchecked(address.getAddress());
+        }
+
+        /** Stops reading while the address is in debt. Its other connections are not affected. */
+        private void slowDown(RateLimit limit) {
+            long now = clock.nanoTime();
+            long debt = limit.debtNanos(now);
+            if (debt < PATIENCE.toNanos()) {
+                limit.take(1, now);
+            }
+            if (debt > 0) {
+                channel.config().setAutoRead(false);
+                pause.cancel(false);
+                pause = later(debt, () -> channel.config().setAutoRead(true));
+            }
+        }
+    }
+}

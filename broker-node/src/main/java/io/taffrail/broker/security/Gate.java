@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import com.google.common.util.concurrent.MoreExecutors;
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslContext;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.broker.connection.CallEnd;
+import io.taffrail.broker.connection.ClientMemory;
+import io.taffrail.broker.connection.InternalErrors;
+import io.taffrail.broker.server.ApiSecurity;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import java.net.SocketAddress;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * Entrance of every call to a secured node: identifies the caller, and puts a {@link CheckedCall}
+ * before the handler.
+ */
+final class Gate implements ApiSecurity {
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final Supplier<SslContext> tls;
+    private final Authenticator authenticator;
+    private final Accounts accounts;
+    private final Connections connections;
+    private final AuditLog audit;
+    private final Set<CheckedCall<?, ?>> open = ConcurrentHashMap.newKeySet();
+
+    Gate(
+            Supplier<SslContext> tls,
+            Authenticator authenticator,
+            Accounts accounts,
+            Connections connections,
+            AuditLog audit) {
+        this.tls = tls;
+        this.authenticator = authenticator;
+        this.accounts = accounts;
+        this.connections = connections;
+        this.audit = audit;
+    }
+
+    @Override
+    public SslContext tls() {
+        return tls.get();
+    }
+
+    @Override
+    public void onConnection(Channel channel, Attributes.Builder attributes) {
+        attributes.set(Connections.KEY, connections.open(channel));
+    }
+
+    @Override
+    public void onFailedHandshake(SocketAddress address, Throwable cause) {
+        audit.refusedHandshake("API", address, cause);
+    }
+
+    /**
+     * Ends the calls whose token has expired or whose permission was revoked. Call this several
+     * times a second.
+     */
+    void review(long nowMs) {
+        open.forEach(call -> call.review(nowMs));
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        Connections.Link link = call.getAttributes().get(Connections.KEY);
+        String authorization = headers.get(AUTHORIZATION);
+        CompletableFuture<Caller> identity =
+                link.own()
+                        .filter(own -> authorization == null)
+                        .map(CompletableFuture::completedFuture)
+                        .orElseGet(
+                                () ->
+                                        authenticator.identify(
+                                                call.getAttributes()
+                                                        .get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
+                                                authorization));
+        CallEvents<Q> events =
+                new CallEvents<>(
+                        bug -> CallEnd.with(call, InternalErrors.toStatus(bug, nameOf(call))));
+        var unused =
+                identity.whenCompleteAsync(
+                        (caller, refusal) ->
+                                events.resume(
+                                        () -> {
+                                            if (caller == null) {
+                                                refuse(
+                                                        call,
+                                                        Caller.ANONYMOUS,
+                                                        ((RefusedException) refusal).failure());
+                                            } else {
+                                                link.onIdentified(caller);
+                                                admit(
+                                                        call,
+                                                        caller,
+                                                        events,
+                                                        checked ->
+                                                                next.startCall(checked, headers));
+                                            }
+                                        }),
+                        identity.isDone() ? MoreExecutors.directExecutor() : link.loop());
+        return events;
+    }
+
+    private <Q, R> void admit(
+            ServerCall<Q, R> call,
+            Caller caller,
+            CallEvents<Q> events,
+            Function<ServerCall<Q, R>, ServerCall.Listener<Q>> handler) {
+        Optional<MethodAccess> access = MethodTable.of(nameOf(call));
+        boolean isNode = accounts.isNode(caller);
+        if (access.isEmpty() || (access.get().nodesOnly() && !isNode)) {
+            refuse(
+                    call,
+                    caller.principal(),
+                    LogFailure.of(LogError.ACCESS_DENIED, nameOf(call) + " is not open to clients")
+                            .with("principal", caller.principal()));
+        } else if (!accounts.knows(caller)) {
+            CallEnd.with(
+                    call,
+                    StatusTranslator.toException(
+                            LogFailure.of(
+                                    LogError.LEADER_UNKNOWN,
+                                    "this node has just started, and has not read the access rules yet")));
+        } else if (isNode && !access.get().audited()) {
+            if (!caller.equals(Caller.PLAINTEXT)) {
+                call.getAttributes().get(ClientMemory.KEY).stopCounting();
+            }
+            events.deliverTo(handler.apply(call));
+        } else {
+            CheckedCall<Q, R> checked =
+                    new CheckedCall<>(call, caller, access.get(), events, accounts, audit);
+            checked.start(handler, () -> open.remove(checked));
+            open.add(checked);
+            events.deliverTo(checked);
+        }
+    }
+
+    private void refuse(ServerCall<?, ?> call, String principal, LogFailure why) {
+        Connections.Link link = call.getAttributes().get(Connections.KEY);
+        audit.refused(new AuditLog.Subject(principal, link.address(), nameOf(call)), why);
+        link.onRefusal();
+        CallEnd.with(call, StatusTranslator.toException(why));
+    }
+
+    private static String nameOf(ServerCall<?, ?> call) {
+        return call.getMethodDescriptor().getFullMethodName();
+    }
+}

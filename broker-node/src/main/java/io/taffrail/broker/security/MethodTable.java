@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import static io.taffrail.model.access.Operation.ADMIN;
+import static io.taffrail.model.access.Operation.ALTER;
+import static io.taffrail.model.access.Operation.CREATE;
+import static io.taffrail.model.access.Operation.DELETE;
+import static io.taffrail.model.access.Operation.DESCRIBE;
+import static io.taffrail.model.access.Operation.READ;
+import static io.taffrail.model.access.Operation.WRITE;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServiceDescriptor;
+import io.grpc.channelz.v1.ChannelzGrpc;
+import io.grpc.health.v1.HealthGrpc;
+import io.taffrail.api.internal.v1.ControllerServiceGrpc;
+import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
+import io.taffrail.api.internal.v1.MetadataServiceGrpc;
+import io.taffrail.api.internal.v1.ProgressServiceGrpc;
+import io.taffrail.api.internal.v1.QuorumServiceGrpc;
+import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.Membership;
+import io.taffrail.api.v1.OffsetQuery;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import io.taffrail.model.cluster.MetadataImage;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Table of the permissions that each RPC needs. Every call needs an identity. A method without an
+ * entry is refused to all.
+ *
+ * <p>Permissions come from the names in the request, so a refusal is the same whether a topic
+ * exists or not.
+ */
+final class MethodTable {
+    private static final MethodTable TABLE = new MethodTable();
+
+    private final Map<String, MethodAccess> entries = new HashMap<>();
+
+    private MethodTable() {
+        records();
+        groups();
+        topics();
+        cluster();
+        others();
+    }
+
+    static Optional<MethodAccess> of(String fullMethodName) {
+        return Optional.ofNullable(TABLE.entries.get(fullMethodName));
+    }
+
+    private void records() {
+        writes(
+                LogServiceGrpc.getProduceMethod(),
+                q -> q.hasOpen() ? topic(WRITE, q.getOpen().getTopic()) : List.of());
+        writes(LogServiceGrpc.getAppendMethod(), q -> topic(WRITE, q.getTopic()));
+        reads(
+                LogServiceGrpc.getFetchMethod(),
+                (q, image) -> q.hasOpen() ? topic(READ, q.getOpen().getTopic()) : List.of());
+        reads(LogServiceGrpc.getReadMethod(), (q, image) -> topic(READ, q.getTopic()));
+        query(
+                LogServiceGrpc.getListOffsetsMethod(),
+                q -> each(DESCRIBE, q.getQueriesList().stream().map(OffsetQuery::getTopic)));
+        query(LogServiceGrpc.getInitProducerMethod(), q -> List.of());
+        filtered(LogServiceGrpc.getWatchTopicsMethod());
+    }
+
+    private void groups() {
+        reads(
+                GroupServiceGrpc.getConsumeMethod(),
+                (q, image) ->
+                        both(
+                                q.hasOpen()
+                                        ? member(q.getOpen().getMembership(), image)
+                                        : List.of(),
+                                positions(q.getCommitsList(), image)));
+        add(
+                GroupServiceGrpc.getJoinMethod(),
+                (q, image) ->
+                        both(
+                                q.hasOpen() ? member(q.getOpen(), image) : List.of(),
+                                positions(q.getReleasedList(), image)),
+                false,
+                Optional.empty());
+        add(
+                GroupServiceGrpc.getCommitMethod(),
+                (q, image) ->
+                        both(group(READ, q.getGroupId()), positions(q.getPositionsList(), image)),
+                false,
+                Optional.empty());
+        filtered(GroupServiceGrpc.getListGroupsMethod());
+        query(GroupServiceGrpc.getDescribeGroupMethod(), q -> group(DESCRIBE, q.getGroupId()));
+        change(
+                GroupServiceGrpc.getResetGroupOffsetsMethod(),
+                q -> both(group(ALTER, q.getGroupId()), topic(DESCRIBE, q.getTopic())));
+        change(GroupServiceGrpc.getDeleteGroupMethod(), q -> group(DELETE, q.getGroupId()));
+    }
+
+    private void topics() {
+        change(AdminServiceGrpc.getCreateTopicMethod(), q -> topic(CREATE, q.getTopic()));
+        change(AdminServiceGrpc.getDeleteTopicMethod(), q -> topic(DELETE, q.getTopic()));
+        change(AdminServiceGrpc.getAlterTopicConfigMethod(), q -> topic(ALTER, q.getTopic()));
+        change(AdminServiceGrpc.getCreatePartitionsMethod(), q -> topic(ALTER, q.getTopic()));
+        change(
+                AdminServiceGrpc.getDeleteRecordsMethod(),
+                q ->
+                        each(
+                                DELETE,
+                                q.getTargetsList().stream()
+                                        .map(target -> target.getPartition().getTopic())));
+        query(AdminServiceGrpc.getDescribeTopicMethod(), q -> topic(DESCRIBE, q.getTopic()));
+        filtered(AdminServiceGrpc.getListTopicsMethod());
+    }
+
+    private void cluster() {
+        Stream.of(
+                        AdminServiceGrpc.getDescribeClusterMethod(),
+                        AdminServiceGrpc.getDescribeQuorumMethod(),
+                        AdminServiceGrpc.getDescribeBrokerMethod(),
+                        AdminServiceGrpc.getWatchClusterMethod(),
+                        AdminServiceGrpc.getPlanReassignmentMethod(),
+                        AdminServiceGrpc.getListReassignmentsMethod(),
+                        AdminServiceGrpc.getDescribeAccessMethod(),
+                        AdminServiceGrpc.getCheckAccessMethod())
+                .forEach(method -> query(method, q -> List.of(Permission.onCluster(DESCRIBE))));
+        Stream.of(
+                        AdminServiceGrpc.getReassignPartitionsMethod(),
+                        AdminServiceGrpc.getElectLeadersMethod(),
+                        AdminServiceGrpc.getDecommissionBrokerMethod(),
+                        AdminServiceGrpc.getUnregisterBrokerMethod(),
+                        AdminServiceGrpc.getReplaceDiskMethod(),
+                        AdminServiceGrpc.getAddControllerMethod(),
+                        AdminServiceGrpc.getRemoveControllerMethod(),
+                        AdminServiceGrpc.getTransferControllerLeadershipMethod(),
+                        AdminServiceGrpc.getFinalizeFeatureLevelMethod(),
+                        AdminServiceGrpc.getAlterAccessMethod())
+                .forEach(method -> change(method, q -> List.of(Permission.onCluster(ADMIN))));
+    }
+
+    private void others() {
+        methodsOf(
+                        HealthGrpc.getServiceDescriptor(),
+                        io.grpc.reflection.v1.ServerReflectionGrpc.getServiceDescriptor(),
+                        io.grpc.reflection.v1alpha.ServerReflectionGrpc.getServiceDescriptor())
+                .forEach(method -> query(method, q -> List.of()));
+        methodsOf(ChannelzGrpc.getServiceDescriptor())
+                .forEach(method -> query(method, q -> List.of(Permission.onCluster(ADMIN))));
+        MethodAccess nodesOnly =
+                new MethodAccess((q, image) -> List.of(), true, false, Optional.empty());
+        methodsOf(
+                        ControllerServiceGrpc.getServiceDescriptor(),
+                        CoordinatorServiceGrpc.getServiceDescriptor(),
+                        MetadataServiceGrpc.getServiceDescriptor(),
+                        ProgressServiceGrpc.getServiceDescriptor(),
+                        QuorumServiceGrpc.getServiceDescriptor(),
+                        ReplicaServiceGrpc.getServiceDescriptor())
+                .forEach(method -> entries.put(method.getFullMethodName(), nodesOnly));
+    }
+
+    // Permissions
+
+    private static List<Permission> topic(Operation operation, String name) {
+        return List.of(Permission.onTopic(operation, name));
+    }
+
+    private static List<Permission> group(Operation operation, String name) {
+        return List.of(Permission.onGroup(operation, name));
+    }
+
+    private static List<Permission> each(Operation operation, Stream<String> topics) {
+        return topics.distinct().map(name -> Permission.onTopic(operation, name)).toList();
+    }
+
+    private static List<Permission> both(List<Permission> some, List<Permission> more) {
+        return Stream.concat(some.stream(), more.stream()).toList();
+    }
+
+    private static List<Permission> member(Membership member, MetadataImage image) {
+        return both(
+                group(READ, member.getGroupId()),
+                both(
+                        each(READ, member.getTopicsList().stream()),
+                        positions(member.getOwnedList(), image)));
+    }
+
+    /**
+     * Returns the permissions for positions. Their ids count before their names, so one with the id
+     * of another topic needs all topics.
+     */
+    private static List<Permission> positions(List<GroupPosition> positions, MetadataImage image) {
+        return each(
+                READ,
+                positions.stream()
+                        .map(
+                                position ->
+                                        namesOtherTopic(position, image)
+                                                ? ""
+                                                : position.getTopic()));
+    }
+
+    private static boolean namesOtherTopic(GroupPosition position, MetadataImage image) {
+        try {
+            return !position.getTopicId().isEmpty()
+                    && image.topic(TopicId.parse(position.getTopicId()))
+                            .filter(topic -> !topic.topic().name().equals(position.getTopic()))
+                            .isPresent();
+        } catch (IllegalArgumentException e) {
+            return false; // the handler refuses the id
+        }
+    }
+
+    // Kinds of entries
+
+    private <Q> void query(MethodDescriptor<Q, ?> method, Function<Q, List<Permission>> needs) {
+        add(method, (q, image) -> needs.apply(q), false, Optional.empty());
+    }
+
+    /** Adds a method whose handler shows only what {@link CallRights} lets the caller describe. */
+    private void filtered(MethodDescriptor<?, ?> method) {
+        query(method, q -> List.of());
+    }
+
+    private <Q> void change(MethodDescriptor<Q, ?> method, Function<Q, List<Permission>> needs) {
+        add(method, (q, image) -> needs.apply(q), true, Optional.empty());
+    }
+
+    private <Q> void writes(MethodDescriptor<Q, ?> method, Function<Q, List<Permission>> needs) {
+        add(method, (q, image) -> needs.apply(q), false, Optional.of(Throttle.Rate.BYTES_IN));
+    }
+
+    private <Q> void reads(
+            MethodDescriptor<Q, ?> method, BiFunction<Q, MetadataImage, List<Permission>> needs) {
+        add(method, needs, false, Optional.of(Throttle.Rate.BYTES_OUT));
+    }
+
+    @SuppressWarnings("unchecked") // the name of a method decides the type of its requests
+    private <Q> void add(
+            MethodDescriptor<Q, ?> method,
+            BiFunction<Q, MetadataImage, List<Permission>> needs,
+            boolean audited,
+            Optional<Throttle.Rate> bytes) {
+
+        entries.put(
+                method.getFullMethodName(),
+                new MethodAccess(
+                        (request, image) -> needs.apply((Q) request, image),
+                        false,
+                        audited,
+                        bytes));
+    }
+
+    private static Stream<MethodDescriptor<?, ?>> methodsOf(ServiceDescriptor... services) {
+        return Stream.of(services).flatMap(service -> service.getMethods().stream());
+    }
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import com.sun.net.httpserver.HttpsExchange;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.SslContext;
+import io.taffrail.api.transport.CurrentSslContext;
+import io.taffrail.api.transport.Reloading;
+import io.taffrail.broker.http.HttpSecurity;
+import io.taffrail.broker.server.ApiSecurity;
+import io.taffrail.model.Clock;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import io.taffrail.model.cluster.MetadataImage;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Security of one node, assembled. Reads changed certificates and reviews the open calls.
+ * Thread-safe.
+ */
+public final class NodeSecurity implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);
+    private static final long REVIEW_MS = 250;
+    private static final long RELOAD_MS = 1_000;
+
+    private final SecurityConfig config;
+    private final Clock clock;
+    private final Reloading<NodeTls> tls;
+    private final Authenticator authenticator;
+    private final Accounts accounts;
+    private final AuditLog audit;
+    private final Gate gate;
+    private String reloadProblem = ""; // on the thread that reloads
+
+    /**
+     * Reads the configured files.
+     *
+     * @param metadata returns this node's current metadata, once it serves calls
+     * @throws IOException if a file cannot be used; the message is for the operator
+     */
+    public NodeSecurity(
+            SecurityConfig config,
+            Supplier<MetadataImage> metadata,
+            Clock clock,
+            MeterRegistry registry)
+            throws IOException {
+        this.config = config;
+        this.clock = clock;
+        tls =
+                Reloading.load(
+                        List.of(config.certificate(), config.key(), config.ca()),
+                        () -> NodeTls.load(config));
+        authenticator = new Authenticator(config, clock);
+        accounts = new Accounts(config, metadata, clock, registry);
+        audit = new AuditLog(config.auditFile(), clock, registry);
+        audit.check();
+        gate =
+                new Gate(
+                        () -> tls.get().api(),
+                        authenticator,
+                        accounts,
+                        new Connections(clock, registry),
+                        audit);
+        Gauge.builder("taffrail.tls.certificate.expiry", () -> tls.get().expiry().getEpochSecond())
+                .baseUnit("seconds")
+                .description("Unix time at which the certificate in use expires")
+                .register(registry);
+    }
+
+    /**
+     * Starts the periodic work, which ends with the executors.
+     *
+     * @param timer for tasks that do not block
+     * @param files for tasks that read files
+     */
+    public void start(ScheduledExecutorService timer, ScheduledExecutorService files) {
+        LOG.info(
+                "TLS is on, with {}; the certificate expires at {}",
+                OpenSsl.isAvailable() ? OpenSsl.versionString() : "the JDK",
+                tls.get().expiry());
+        if (config.acceptsPlaintext()) {
+            LOG.warn("callers without TLS may still do everything, until security.mode is enforce");
+        }
+        var unused =
+                timer.scheduleWithFixedDelay(
+                        () -> gate.review(clock.wallMs()),
+                        REVIEW_MS,
+                        REVIEW_MS,
+                        TimeUnit.MILLISECONDS);
+        unused =
+                files.scheduleWithFixedDelay(
+                        this::reload, RELOAD_MS, RELOAD_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void reload() {
+        try {
+            if (tls.refresh()) {
+                LOG.info(
+                        "new connections use the changed TLS files; the certificate expires at {}",
+                        tls.get().expiry());
+            }
+            reloadProblem = "";
+        } catch (IOException e) {
+            if (!reloadProblem.equals(e.getMessage())) {
+                LOG.warn("keeping the earlier TLS files: {}", e.getMessage());
+            }
+            reloadProblem = String.valueOf(e.getMessage());
+        }
+    }
+
+    public SecurityConfig config() {
+        return config;
+    }
+
+    public ApiSecurity api() {
+        return gate;
+    }
+
+    /**
+     * Returns the context for connections to the API of nodes, or empty while they use plaintext.
+     */
+    public Optional<SslContext> peers() {
+        return config.connectsWithTls()
+                ? Optional.of(new CurrentSslContext(() -> tls.get().peers()))
+                : Optional.empty();
+    }
+
+    /** Returns the context for Raft, which trusts only nodes. */
+    public SSLContext raft() {
+        return CurrentJdkContext.of(() -> tls.get().raft());
+    }
+
+    /** Called when the Raft port has refused a connection. */
+    public void onRaftRefusal(SocketAddress address, Throwable cause) {
+        audit.refusedHandshake("Raft", address, cause);
+    }
+
+    /** Returns the protection of the HTTP port, or empty if it is open. */
+    public Optional<HttpSecurity> http() {
+        return config.protectsMetrics()
+                ? Optional.of(
+                        new HttpSecurity(
+                                CurrentJdkContext.of(() -> tls.get().http()), this::metricsRefusal))
+                : Optional.empty();
+    }
+
+    private Optional<LogFailure> metricsRefusal(HttpsExchange request) {
+        String principal = Caller.ANONYMOUS;
+        LogFailure why;
+        try {
+            Caller caller =
+                    authenticator
+                            .identify(
+                                    request.getSSLSession(),
+                                    request.getRequestHeaders().getFirst("Authorization"))
+                            .join();
+            Permission needed = Permission.onCluster(Operation.DESCRIBE);
+            if (accounts.of(caller).rights().allows(needed)) {
+                return Optional.empty();
+            }
+            principal = caller.principal();
+            why = caller.lacks(needed);
+        } catch (CompletionException e) {
+            why = ((RefusedException) e.getCause()).failure();
+        }
+        audit.refused(
+                new AuditLog.Subject(principal, request.getRemoteAddress(), "GET /metrics"), why);
+        return Optional.of(why);
+    }
+
+    @Override
+    public void close() {
+        authenticator.close();
+        audit.close();
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.model.Clock;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Quota;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Use that one principal makes of its quota on this broker. Thread-safe. */
+final class Throttle {
+    private static final Duration BURST = Duration.ofSeconds(1);
+    private static final Duration LONGEST_DELAY = Duration.ofSeconds(30);
+
+    /** Rates of a quota. */
+    enum Rate {
+        BYTES_IN,
+        BYTES_OUT,
+        REQUESTS
+    }
+
+    private final String principal;
+    private final Clock clock;
+    private final MeterRegistry registry;
+    private final Map<Rate, RateLimit> limits;
+
+    Throttle(String principal, Quota quota, Clock clock, MeterRegistry registry) {
+        this.principal = principal;
+        this.clock = clock;
+        this.registry = registry;
+        long now = clock.nanoTime();
+        this.limits =
+                Map.of(
+                        Rate.BYTES_IN,
+                        new RateLimit(quota.bytesIn(), BURST, now),
+                        Rate.BYTES_OUT,
+                        new RateLimit(quota.bytesOut(), BURST, now),
+                        Rate.REQUESTS,
+                        new RateLimit(quota.requests(), BURST, now));
+    }
+
+    /**
+     * Counts a request, and returns how long it must wait for the earlier ones to be paid.
+     *
+     * @param bytes rate that the records of this method count in, if it has any
+     * @throws RefusedException if that is too long. The request is not counted then
+     */
+    long admit(Optional<Rate> bytes, int requestBytes) throws RefusedException {
+        long delay =
+                Math.max(
+                        delayNanos(Rate.REQUESTS), bytes.isPresent() ? delayNanos(bytes.get()) : 0);
+        take(Rate.REQUESTS, 1);
+        if (bytes.equals(Optional.of(Rate.BYTES_IN))) {
+            take(Rate.BYTES_IN, requestBytes);
+        }
+        return delay;
+    }
+
+    void take(Rate rate, long amount) {
+        limits.get(rate).take(amount, clock.nanoTime());
+    }
+
+    /**
+     * Returns how long the caller must wait now, and counts that in the metrics.
+     *
+     * @throws RefusedException if that is too long
+     */
+    long delayNanos(Rate rate) throws RefusedException {
+        long delay = limits.get(rate).debtNanos(clock.nanoTime());
+        if (delay == 0) {
+            return 0;
+        }
+        String name = rate.name().toLowerCase(Locale.ROOT);
+        if (delay > LONGEST_DELAY.toNanos()) {
+            throw new RefusedException(
+                    LogFailure.of(
+                            LogError.QUOTA_EXCEEDED,
+                            "%s would have to wait %d s for its quota of %s"
+                                    .formatted(
+                                            principal,
+                                            TimeUnit.NANOSECONDS.toSeconds(delay),
+                                            name)));
+        }
+        Counter.builder("taffrail.quota.delay")
+                .baseUnit("seconds")
+                .description("Time that requests and responses had to wait for a quota")
+                .tags("principal", principal, "quota", name)
+                .register(registry)
+                .increment(delay / 1e9);
+        return delay;
+    }
+}

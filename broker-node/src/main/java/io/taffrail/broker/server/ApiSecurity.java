@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.server;
+
+import io.grpc.Attributes;
+import io.grpc.ServerInterceptor;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslContext;
+import java.net.SocketAddress;
+
+/**
+ * Protection of a server. It intercepts every call, and sees parsed requests. Called on the event
+ * loops.
+ */
+public interface ApiSecurity extends ServerInterceptor {
+    /** Returns the context for a new TLS connection. */
+    SslContext tls();
+
+    /** Called before a connection is read. May add attributes for its calls. */
+    void onConnection(Channel channel, Attributes.Builder attributes);
+
+    /** Called when the TLS handshake of a connection has failed. */
+    void onFailedHandshake(SocketAddress address, Throwable cause);
+}

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.MACSigner;
+import com.nimbusds.jose.crypto.RSASSASigner;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.RSAKey;
+import com.nimbusds.jose.jwk.gen.RSAKeyGenerator;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
+import com.nimbusds.jwt.SignedJWT;
+import com.sun.net.httpserver.HttpExchange;
+import com.sun.net.httpserver.HttpServer;
+import io.taffrail.model.Clock;
+import io.taffrail.model.LogError;
+import io.taffrail.model.RefusedException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests tokens in the form of Kubernetes' service accounts, against an issuer that wants a token
+ * for its keys.
+ */
+class TokenVerifierTest {
+    private static final String ISSUER = "https://kubernetes.default.svc.cluster.local";
+
+    private static RSAKey first;
+    private static RSAKey second;
+
+    private final AtomicInteger fetches = new AtomicInteger();
+    private volatile JWKSet published = new JWKSet(first);
+    private HttpServer issuer;
+    private TokenVerifier verifier;
+
+    @BeforeAll
+    static void generate() throws JOSEException {
+        first = new RSAKeyGenerator(2048).keyID("first").generate();
+        second = new RSAKeyGenerator(2048).keyID("second").generate();
+    }
+
+    @BeforeEach
+    void start(@TempDir Path folder) throws IOException {
+        issuer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        issuer.createContext("/openid/v1/jwks", this::serveKeys);
+        issuer.start();
+        URI keys =
+                URI.create("http://127.0.0.1:" + issuer.getAddress().getPort() + "/openid/v1/jwks");
+        verifier =
+                new TokenVerifier(
+                        new SecurityConfig.Tokens(
+                                ISSUER,
+                                "taffrail",
+                                keys,
+                                Optional.empty(),
+                                Optional.of(Files.writeString(folder.resolve("token"), "own\n"))),
+                        Clock.SYSTEM);
+    }
+
+    private void serveKeys(HttpExchange request) throws IOException {
+        try (request) {
+            fetches.incrementAndGet();
+            request.sendResponseHeaders(
+                    "Bearer own".equals(request.getRequestHeaders().getFirst("Authorization"))
+                            ? 200
+                            : 401,
+                    0);
+            request.getResponseBody().write(published.toString().getBytes(UTF_8));
+        }
+    }
+
+    @AfterEach
+    void stop() {
+        issuer.stop(0);
+    }
+
+    private static Date in(long seconds) {
+        return Date.from(Instant.now().plusSeconds(seconds));
+    }
+
+    private static JWTClaimsSet.Builder claims() {
+        return new JWTClaimsSet.Builder()
+                .issuer(ISSUER)
+                .audience(List.of("other", "taffrail"))
+                .subject("system:serviceaccount:shop:billing")
+                .issueTime(in(0))
+                .notBeforeTime(in(0))
+                .expirationTime(in(600))
+                .claim("kubernetes.io", Map.of("namespace", "shop"));
+    }
+
+    private static String signed(JWTClaimsSet.Builder claims, RSAKey key, String keyId)
+            throws JOSEException {
+        SignedJWT token =
+                new SignedJWT(
+                        new JWSHeader.Builder(JWSAlgorithm.RS256).keyID(keyId).build(),
+                        claims.build());
+        token.sign(new RSASSASigner(key));
+        return token.serialize();
+    }
+
+    private void assertRefused(String token) {
+        assertThatThrownBy(() -> verifier.verify(token))
+                .isInstanceOfSatisfying(
+                        RefusedException.class,
+                        e -> assertThat(e.failure().error()).isEqualTo(LogError.BAD_CREDENTIALS));
+        assertThat(verifier.known(token)).isEmpty();
+    }
+
+    @Test
+    void fetchesTheKeysAgainForAnUnknownIdAndKeepsThemWhileTheIssuerIsAway() throws Exception {
+        assertThat(verifier.verify(signed(claims(), first, "first")).principal())
+                .isEqualTo("token:system:serviceaccount:shop:billing");
+        published = new JWKSet(second);
+
+        assertThat(verifier.verify(signed(claims().subject("b"), second, "second")).principal())
+                .isEqualTo("token:b");
+        issuer.stop(0);
+        assertThat(verifier.verify(signed(claims().subject("c"), second, "second")).principal())
+                .isEqualTo("token:c");
+    }
+
+    @Test
+    void inventedKeyIdsDoNotFloodTheIssuer() throws Exception {
+        String token = signed(claims(), second, "invented");
+        for (int i = 0; i < 200; i++) {
+            assertThatThrownBy(() -> verifier.verify(token)).isInstanceOf(RefusedException.class);
+        }
+
+        assertThat(fetches).hasValueLessThan(50);
+    }
+
+    @Test
+    void refusesWrongClaims() throws Exception {
+        for (JWTClaimsSet.Builder wrong :
+                List.of(
+                        claims().issuer("other"),
+                        claims().audience("other"),
+                        claims().audience(List.of()),
+                        claims().subject(""),
+                        claims().expirationTime(null),
+                        claims().expirationTime(in(-2)),
+                        claims().notBeforeTime(in(300)))) {
+            assertRefused(signed(wrong, first, "first"));
+        }
+    }
+
+    @Test
+    void refusesWrongSignatures() throws Exception {
+        SignedJWT withPublicKey =
+                new SignedJWT(
+                        new JWSHeader.Builder(JWSAlgorithm.HS256).keyID("first").build(),
+                        claims().build());
+        withPublicKey.sign(new MACSigner(first.toPublicKey().getEncoded()));
+
+        assertRefused(withPublicKey.serialize());
+        assertRefused(signed(claims(), second, "first"));
+        assertRefused(new PlainJWT(claims().build()).serialize());
+        assertRefused("a.b.c");
+    }
+}
