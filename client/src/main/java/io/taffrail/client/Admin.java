@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.ActiveController;
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.ClusterDescription;
@@ -32,6 +33,9 @@ import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.Permission;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -284,4 +288,22 @@ public interface Admin {
      *     block, because the client uses this thread for other work too.
      */
     ClusterWatch watchCluster(java.util.function.Consumer<ClusterUpdate> listener);
+
+    /**
+     * Adds and removes access rules, and sets quotas, in one step. Returns false if they were as
+     * requested already.
+     */
+    default CompletableFuture<Boolean> alterAccess(AccessChange change) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Returns all access rules and quotas. */
+    default CompletableFuture<AccessPolicy> describeAccess() {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Returns whether a principal has a permission, and through which rule. */
+    default CompletableFuture<AccessCheck> checkAccess(String principal, Permission permission) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
 }

@@ -18,13 +18,15 @@ import java.util.List;
  *     retries; default 30 s. For sending records see {@link ProducerSettings#requestTimeout}.
  * @param keepAlive time without traffic after which a connection is tested with a ping; at least 10
  *     s, because brokers allow no more frequent pings; default 20 s
+ * @param credentials files for a secured cluster; default none
  */
 public record ClientSettings(
         List<HostPort> bootstrap,
         String clientId,
         Duration connectTimeout,
         Duration requestTimeout,
-        Duration keepAlive) {
+        Duration keepAlive,
+        Credentials credentials) {
     private static final Duration LEAST_KEEP_ALIVE = Duration.ofSeconds(10);
 
     public ClientSettings {
@@ -45,6 +47,16 @@ public record ClientSettings(
         }
     }
 
+    /** Creates settings without credentials. */
+    public ClientSettings(
+            List<HostPort> bootstrap,
+            String clientId,
+            Duration connectTimeout,
+            Duration requestTimeout,
+            Duration keepAlive) {
+        this(bootstrap, clientId, connectTimeout, requestTimeout, keepAlive, Credentials.NONE);
+    }
+
     /**
      * Returns default settings for a cluster.
      *
@@ -61,18 +73,27 @@ public record ClientSettings(
     }
 
     public ClientSettings withClientId(String value) {
-        return new ClientSettings(bootstrap, value, connectTimeout, requestTimeout, keepAlive);
+        return new ClientSettings(
+                bootstrap, value, connectTimeout, requestTimeout, keepAlive, credentials);
     }
 
     public ClientSettings withConnectTimeout(Duration value) {
-        return new ClientSettings(bootstrap, clientId, value, requestTimeout, keepAlive);
+        return new ClientSettings(
+                bootstrap, clientId, value, requestTimeout, keepAlive, credentials);
     }
 
     public ClientSettings withRequestTimeout(Duration value) {
-        return new ClientSettings(bootstrap, clientId, connectTimeout, value, keepAlive);
+        return new ClientSettings(
+                bootstrap, clientId, connectTimeout, value, keepAlive, credentials);
     }
 
     public ClientSettings withKeepAlive(Duration value) {
-        return new ClientSettings(bootstrap, clientId, connectTimeout, requestTimeout, value);
+        return new ClientSettings(
+                bootstrap, clientId, connectTimeout, requestTimeout, value, credentials);
+    }
+
+    public ClientSettings withCredentials(Credentials value) {
+        return new ClientSettings(
+                bootstrap, clientId, connectTimeout, requestTimeout, keepAlive, value);
     }
 }

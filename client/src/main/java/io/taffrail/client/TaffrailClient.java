@@ -46,7 +46,12 @@ public final class TaffrailClient implements AutoCloseable {
         return connect(ClientSettings.of(bootstrap));
     }
 
-    /** Creates a client with these settings. It connects when it is first used. */
+    /**
+     * Creates a client with these settings. It connects when it is first used.
+     *
+     * @throws TaffrailException with code FAILED_PRECONDITION if a file of the credentials cannot
+     *     be used
+     */
     public static TaffrailClient connect(ClientSettings settings) {
         return new TaffrailClient(settings);
     }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.connection;
 
+import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.client.ClientSettings;
@@ -11,6 +11,7 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
@@ -42,6 +43,7 @@ public final class BrokerChannels implements AutoCloseable {
 
     private final ClientSettings settings;
     private final Clock clock;
+    private final Optional<CredentialFiles> credentials;
     private final Map<Key, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<HostPort, Outage> outages = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> heardNanos = new ConcurrentHashMap<>();
@@ -51,6 +53,7 @@ public final class BrokerChannels implements AutoCloseable {
     public BrokerChannels(ClientSettings settings, Clock clock) {
         this.settings = settings;
         this.clock = clock;
+        this.credentials = CredentialFiles.load(settings.credentials());
     }
 
     /**
@@ -72,8 +75,8 @@ public final class BrokerChannels implements AutoCloseable {
     }
 
     private ManagedChannel open(HostPort address) {
-        return SocketOptions.apply(NettyChannelBuilder.forAddress(address.host(), address.port()))
-                .usePlaintext()
+        return SocketOptions.channel(address, credentials.map(CredentialFiles::tls))
+                .intercept(credentials.stream().toArray(ClientInterceptor[]::new))
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .directExecutor()
                 .disableRetry() // gRPC must not resend writes unnoticed by the producer (P14)

@@ -53,6 +53,7 @@ public final class ClusterMetadata {
     // The fields below are used only on the timer thread.
     private final Set<String> watched = new TreeSet<>();
     private final Map<String, CompletableFuture<TopicInfo>> awaited = new HashMap<>();
+    private final Set<String> denied = new HashSet<>();
     private final Backoff backoff = new Backoff();
     private Watch watch;
 
@@ -230,6 +231,8 @@ public final class ClusterMetadata {
         MetadataSnapshot before = snapshot.getAndUpdate(known -> known.with(news));
         forgiveNewLeaders(before, snapshot.get());
         from.heard(news);
+        news.getUnknownTopicsList().forEach(denied::remove);
+        denied.addAll(news.getDeniedTopicsList());
         awaited.keySet().removeIf(this::completeIfKnown);
         news.getUnknownTopicsList().forEach(this::giveUpLater);
         listeners.forEach(Runnable::run);
@@ -288,8 +291,12 @@ public final class ClusterMetadata {
     private void giveUp(String topic, CompletableFuture<TopicInfo> waiting) {
         if (awaited.remove(topic, waiting)) {
             waiting.completeExceptionally(
-                    TaffrailException.of(
-                            LogError.UNKNOWN_TOPIC, "there is no topic '" + topic + "'"));
+                    denied.contains(topic)
+                            ? TaffrailException.of(
+                                    LogError.ACCESS_DENIED,
+                                    "this client has no permission for topic '" + topic + "'")
+                            : TaffrailException.of(
+                                    LogError.UNKNOWN_TOPIC, "there is no topic '" + topic + "'"));
         }
     }
 

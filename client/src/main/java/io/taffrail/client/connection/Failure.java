@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.connection;
 
+import com.google.common.base.Throwables;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.HostPort;
@@ -17,6 +19,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import javax.net.ssl.SSLHandshakeException;
 
 /**
  * Reason why a call, a stream or a slot ended.
@@ -90,14 +93,23 @@ public record Failure(
     }
 
     /**
-     * Returns a message for people if the server at the address is no Taffrail node. gRPC reports
-     * that as an internal error, or as an expired deadline.
+     * Returns a message for people if the server at the address is no Taffrail node, or TLS fails.
+     * gRPC reports that as an internal error, or as an expired deadline.
      */
     private static Optional<String> notGrpc(Status status, HostPort address) {
         for (Throwable at = status.getCause(); at != null; at = at.getCause()) {
             if (String.valueOf(at.getMessage()).startsWith(NO_HTTP2)) {
                 return Optional.of(
                         address + " does not speak gRPC; use the port of the node's API");
+            }
+            if (at instanceof NotSslRecordException) {
+                return Optional.of(
+                        address + " does not speak TLS, but this client has credentials");
+            }
+            if (at instanceof SSLHandshakeException) {
+                return Optional.of(
+                        "the TLS handshake with %s failed: %s; check the CA, the host name and the client certificate"
+                                .formatted(address, Throwables.getRootCause(at).getMessage()));
             }
         }
         String description = String.valueOf(status.getDescription());

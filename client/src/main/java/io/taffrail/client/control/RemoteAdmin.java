@@ -7,6 +7,7 @@ import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
+import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.ActiveController;
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.ClusterDescription;
@@ -40,6 +41,9 @@ import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.Permission;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -55,6 +59,7 @@ public final class RemoteAdmin implements Admin {
     private final ReassignmentCalls reassignments;
     private final DepartureCalls departures;
     private final ControllerCalls controllers;
+    private final AccessCalls access;
     private final GroupCalls groups;
 
     public RemoteAdmin(Connection connection) {
@@ -63,6 +68,7 @@ public final class RemoteAdmin implements Admin {
         this.reassignments = new ReassignmentCalls(connection);
         this.departures = new DepartureCalls(connection);
         this.controllers = new ControllerCalls(connection);
+        this.access = new AccessCalls(connection);
         this.groups = new GroupCalls(connection);
     }
 
@@ -234,5 +240,20 @@ public final class RemoteAdmin implements Admin {
     @Override
     public ClusterWatch watchCluster(Consumer<ClusterUpdate> listener) {
         return new WatchedCluster(connection, listener);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> alterAccess(AccessChange change) {
+        return access.alter(change);
+    }
+
+    @Override
+    public CompletableFuture<AccessPolicy> describeAccess() {
+        return access.describe();
+    }
+
+    @Override
+    public CompletableFuture<AccessCheck> checkAccess(String principal, Permission permission) {
+        return access.check(principal, permission);
     }
 }

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client;
+
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Files with which a client connects to a secured cluster. It uses TLS if any is set, and reads
+ * them again when they change. Immutable.
+ *
+ * @param tlsCa PEM file with the CAs of the brokers; empty means those that Java trusts
+ * @param tlsCert PEM file with the client's certificate
+ * @param tlsKey PEM file with the key of that certificate
+ * @param tokenFile file with a bearer token, which counts before the certificate
+ */
+public record Credentials(
+        Optional<Path> tlsCa,
+        Optional<Path> tlsCert,
+        Optional<Path> tlsKey,
+        Optional<Path> tokenFile) {
+    /** No TLS and no identity. */
+    public static final Credentials NONE =
+            new Credentials(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+
+    public Credentials {
+        if (tlsCert.isPresent() != tlsKey.isPresent()) {
+            throw new IllegalArgumentException(
+                    "tls-cert and tls-key belong together: set both or none");
+        }
+    }
+
+    public Credentials withCa(Path file) {
+        return new Credentials(Optional.of(file), tlsCert, tlsKey, tokenFile);
+    }
+
+    public Credentials withCertificate(Path certificate, Path key) {
+        return new Credentials(tlsCa, Optional.of(certificate), Optional.of(key), tokenFile);
+    }
+
+    public Credentials withTokenFile(Path file) {
+        return new Credentials(tlsCa, tlsCert, tlsKey, Optional.of(file));
+    }
+
+    /**
+     * Returns these credentials, with the CAs and the identity of {@code others} if they have none.
+     * Two identities are never mixed.
+     */
+    public Credentials or(Credentials others) {
+        Credentials identity = tlsCert.isPresent() || tokenFile.isPresent() ? this : others;
+        return new Credentials(
+                tlsCa.or(others::tlsCa), identity.tlsCert, identity.tlsKey, identity.tokenFile);
+    }
+}

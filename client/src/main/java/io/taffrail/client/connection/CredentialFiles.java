@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.connection;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.netty.handler.ssl.SslContext;
+import io.taffrail.api.transport.CurrentSslContext;
+import io.taffrail.api.transport.Reloading;
+import io.taffrail.api.transport.SecretFile;
+import io.taffrail.api.transport.TlsContexts;
+import io.taffrail.api.transport.TlsIdentity;
+import io.taffrail.client.Credentials;
+import io.taffrail.client.TaffrailException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Credentials of a client in use. Looks for changes of their files before each call, which is cheap
+ * because records travel in long streams. Thread-safe.
+ */
+final class CredentialFiles implements ClientInterceptor {
+    private static final Logger LOG = LoggerFactory.getLogger(CredentialFiles.class);
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final Reloading<SslContext> tls;
+    private final Optional<Reloading<String>> token;
+    private final Set<Reloading<?>> failing = ConcurrentHashMap.newKeySet();
+
+    private CredentialFiles(Credentials files) throws IOException {
+        tls =
+                Reloading.load(
+                        Stream.of(files.tlsCa(), files.tlsCert(), files.tlsKey())
+                                .flatMap(Optional::stream)
+                                .toList(),
+                        () -> context(files));
+        Optional<Path> tokenFile = files.tokenFile();
+        token =
+                tokenFile.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(
+                                Reloading.load(
+                                        List.of(tokenFile.get()),
+                                        () -> SecretFile.bearer(tokenFile.get())));
+    }
+
+    /**
+     * Reads the files, or returns empty if there are none.
+     *
+     * @throws TaffrailException if they cannot be used
+     */
+    static Optional<CredentialFiles> load(Credentials files) {
+        try {
+            return files.equals(Credentials.NONE)
+                    ? Optional.empty()
+                    : Optional.of(new CredentialFiles(files));
+        } catch (IOException e) {
+            throw new TaffrailException(
+                    "cannot use the credentials: " + e.getMessage(),
+                    null,
+                    "FAILED_PRECONDITION",
+                    Map.of(),
+                    false,
+                    e);
+        }
+    }
+
+    private static SslContext context(Credentials files) throws IOException {
+        Optional<TlsIdentity> own =
+                files.tlsCert().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(
+                                TlsIdentity.read(
+                                        files.tlsCert().get(), files.tlsKey().orElseThrow()));
+        return TlsContexts.client(own, TlsContexts.trust(files.tlsCa()));
+    }
+
+    SslContext tls() {
+        return new CurrentSslContext(tls);
+    }
+
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+            MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        refresh(tls);
+        token.ifPresent(this::refresh);
+        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+            @Override
+            public void start(ClientCall.Listener<R> listener, Metadata headers) {
+                token.ifPresent(bearer -> headers.put(AUTHORIZATION, bearer.get()));
+                super.start(listener, headers);
+            }
+        };
+    }
+
+    private void refresh(Reloading<?> files) {
+        try {
+            files.refresh();
+            failing.remove(files);
+        } catch (IOException e) {
+            if (failing.add(files)) {
+                LOG.warn("keeping the earlier credentials: {}", e.getMessage());
+            }
+        }
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.control;
+
+import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.AlterAccessResponse;
+import io.taffrail.api.v1.CheckAccessRequest;
+import io.taffrail.api.v1.DescribeAccessRequest;
+import io.taffrail.api.v1.DescribeAccessResponse;
+import io.taffrail.client.admin.AccessCheck;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.Permission;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Admin calls for access rules and quotas. */
+final class AccessCalls {
+    private final Connection connection;
+
+    AccessCalls(Connection connection) {
+        this.connection = connection;
+    }
+
+    CompletableFuture<Boolean> alter(AccessChange change) {
+        return UnaryCall.read( // a repetition has no effect
+                        connection,
+                        AdminServiceGrpc.getAlterAccessMethod(),
+                        AccessTranslator.toProto(change),
+                        "cannot change rules or quotas")
+                .thenApply(AlterAccessResponse::getChanged);
+    }
+
+    CompletableFuture<AccessPolicy> describe() {
+        return UnaryCall.read(
+                        connection,
+                        AdminServiceGrpc.getDescribeAccessMethod(),
+                        DescribeAccessRequest.getDefaultInstance(),
+                        "cannot list rules and quotas")
+                .thenApply(AccessCalls::policy);
+    }
+
+    private static AccessPolicy policy(DescribeAccessResponse answer) {
+        return AccessPolicy.EMPTY.apply(
+                new AccessChange(
+                        answer.getRulesList().stream().map(AccessTranslator::toModel).toList(),
+                        List.of(),
+                        answer.getQuotasList().stream().map(AccessTranslator::toModel).toList()));
+    }
+
+    CompletableFuture<AccessCheck> check(String principal, Permission permission) {
+        CheckAccessRequest request =
+                CheckAccessRequest.newBuilder()
+                        .setPrincipal(principal)
+                        .setOperation(AccessTranslator.toProto(permission.operation()))
+                        .setResourceKind(AccessTranslator.toProto(permission.kind()))
+                        .setResourceName(permission.name())
+                        .build();
+        return UnaryCall.read(
+                        connection,
+                        AdminServiceGrpc.getCheckAccessMethod(),
+                        request,
+                        "cannot check the permission")
+                .thenApply(
+                        answer ->
+                                new AccessCheck(
+                                        answer.getAllowed(),
+                                        answer.hasRule()
+                                                ? Optional.of(
+                                                        AccessTranslator.toModel(answer.getRule()))
+                                                : Optional.empty(),
+                                        answer.getEnforced()));
+    }
+}
