@@ -52,6 +52,11 @@ final class Advice {
                     Optional.of("Find the cause with 'taffrail cluster health'");
             case BATCH_TOO_LARGE ->
                     Optional.of("The topic's setting max.message.bytes is the limit");
+            case BAD_CREDENTIALS ->
+                    Optional.of(
+                            "Check --tls-ca, --tls-cert and --tls-key, --token-file, or --profile");
+            case ACCESS_DENIED ->
+                    Optional.of("An administrator can allow it with 'taffrail acl add'");
             case DISK_FULL -> Optional.of("Free some space on the broker's disk, then try again");
             case READ_FAILED -> Optional.of("Check that broker's disk and its log");
             default -> Optional.empty();

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli;
 
+import io.taffrail.client.Admin;
 import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -22,7 +26,7 @@ public final class Connection {
 
     /** Creates a client that is not connected yet. The caller closes it. */
     public TaffrailClient open() {
-        return openTo(bootstrap(List.of()));
+        return openTo(bootstrap(List.of()), options.credentials());
     }
 
     /**
@@ -34,7 +38,16 @@ public final class Connection {
      */
     public TaffrailClient open(Collection<String> others, Duration requestTimeout) {
         return TaffrailClient.connect(
-                settings(bootstrap(others)).withRequestTimeout(requestTimeout));
+                settings(bootstrap(others))
+                        .withCredentials(options.credentials())
+                        .withRequestTimeout(requestTimeout));
+    }
+
+    /** Makes one admin call with a new client, and waits for its result. */
+    public <T> T ask(Function<Admin, CompletableFuture<T>> call) {
+        try (TaffrailClient client = open()) {
+            return TaffrailClient.await(call.apply(client.admin()));
+        }
     }
 
     private String bootstrap(Collection<String> others) {
@@ -44,8 +57,8 @@ public final class Connection {
     }
 
     /** Creates a client of the cluster at {@code bootstrap}, as {@link #open()} does. */
-    public static TaffrailClient openTo(String bootstrap) {
-        return TaffrailClient.connect(settings(bootstrap));
+    public static TaffrailClient openTo(String bootstrap, Credentials credentials) {
+        return TaffrailClient.connect(settings(bootstrap).withCredentials(credentials));
     }
 
     private static ClientSettings settings(String bootstrap) {

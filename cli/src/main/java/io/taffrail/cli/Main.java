@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli;
 
+import io.taffrail.cli.access.AclCommand;
+import io.taffrail.cli.access.QuotaCommand;
 import io.taffrail.cli.bench.BenchCommand;
 import io.taffrail.cli.cluster.BrokerCommand;
 import io.taffrail.cli.cluster.ClusterCommand;
@@ -101,6 +103,8 @@ public final class Main {
         commands.put("group", () -> GroupCommand.commandLine(streams, connection));
         commands.put("cluster", () -> ClusterCommand.commandLine(streams, connection));
         commands.put("broker", () -> BrokerCommand.commandLine(streams, connection));
+        commands.put("acl", () -> new AclCommand(streams, connection));
+        commands.put("quota", () -> new QuotaCommand(streams, connection));
         commands.put("top", () -> new TopCommand(streams, connection));
         commands.put("bench", () -> BenchCommand.commandLine(streams, connection));
         commands.put("log", () -> LogCommand.commandLine(streams));

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli;
 
+import io.taffrail.client.ClientProfile;
+import io.taffrail.client.Credentials;
 import io.taffrail.model.HostPort;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -54,6 +59,48 @@ final class TaffrailCommand {
             scope = ScopeType.INHERIT)
     private List<HostPort> bootstrap;
 
+    @Option(
+            names = "--tls-ca",
+            paramLabel = "FILE",
+            description =
+                    "Use TLS, and trust the CAs in this PEM file. Default: "
+                            + "TAFFRAIL_CLIENT_TLS_CA.",
+            scope = ScopeType.INHERIT)
+    private Path tlsCa;
+
+    @Option(
+            names = "--tls-cert",
+            paramLabel = "FILE",
+            description = "Identify with this certificate. Default: TAFFRAIL_CLIENT_TLS_CERT.",
+            scope = ScopeType.INHERIT)
+    private Path tlsCert;
+
+    @Option(
+            names = "--tls-key",
+            paramLabel = "FILE",
+            description = "Use this key of the certificate. Default: TAFFRAIL_CLIENT_TLS_KEY.",
+            scope = ScopeType.INHERIT)
+    private Path tlsKey;
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description =
+                    "Identify with the bearer token in this file, which is read again "
+                            + "when it changes. Default: TAFFRAIL_CLIENT_TOKEN_FILE.",
+            scope = ScopeType.INHERIT)
+    private Path tokenFile;
+
+    @Option(
+            names = "--profile",
+            paramLabel = "NAME",
+            description =
+                    "Take brokers and credentials from this profile in "
+                            + "~/.config/taffrail/config.yaml, not from variables. Default: "
+                            + "TAFFRAIL_PROFILE, or 'default'.",
+            scope = ScopeType.INHERIT)
+    private String profile;
+
     @Spec private CommandSpec spec;
 
     private final Map<String, String> environment;
@@ -65,22 +112,47 @@ final class TaffrailCommand {
 
     /**
      * Returns the brokers to connect to. Only commands that connect read the variable, so that a
-     * wrong value does not stop the others. An empty variable counts as not set, because Compose
-     * and CI systems set it so.
+     * wrong value does not stop the others.
      */
     List<HostPort> bootstrap() {
         if (bootstrap != null) {
             return bootstrap;
         }
-        String given = environment.getOrDefault(VARIABLE, "");
+        String given = profile().bootstrap();
         try {
-            return Stream.of((given.isBlank() ? DEFAULT_ADDRESS : given).split(","))
-                    .map(HostPort::parseGiven)
-                    .toList();
+            return Stream.of(given.split(",")).map(HostPort::parseGiven).toList();
         } catch (IllegalArgumentException e) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "the environment variable " + VARIABLE + ": " + e.getMessage());
+                    (given.equals(environment.get(VARIABLE))
+                                    ? "the environment variable " + VARIABLE
+                                    : "bootstrap in the profile")
+                            + ": "
+                            + e.getMessage());
+        }
+    }
+
+    /** Returns the credentials: from options, else from variables, else from the profile. */
+    Credentials credentials() {
+        return valid(
+                        () ->
+                                new Credentials(
+                                        Optional.ofNullable(tlsCa),
+                                        Optional.ofNullable(tlsCert),
+                                        Optional.ofNullable(tlsKey),
+                                        Optional.ofNullable(tokenFile)))
+                .or(profile().credentials());
+    }
+
+    private ClientProfile profile() {
+        return valid(() -> ClientProfile.load(Optional.ofNullable(profile), environment));
+    }
+
+    private <T> T valid(Supplier<T> reader) {
+        try {
+            return reader.get();
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage());
         }
     }
 }

@@ -4,6 +4,7 @@ package io.taffrail.cli.node;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
+import io.taffrail.client.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Model.CommandSpec;
@@ -67,6 +69,14 @@ public final class DevClusterCommand implements Callable<Integer> {
             description = "Change a setting of every node. Can be repeated.")
     private List<String> sets = List.of();
 
+    @Option(
+            names = "--secure",
+            description =
+                    "Enforce TLS and permissions. Creates a CA and certificates in "
+                            + "DIR/tls, with the profiles 'default' for an administrator and 'app' "
+                            + "for a client without permissions.")
+    private boolean secure;
+
     /**
      * Creates the command.
      *
@@ -80,7 +90,7 @@ public final class DevClusterCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         requireSense();
-        LocalCluster cluster = new LocalCluster(mainClass, directory, layout(), sets);
+        LocalCluster cluster = cluster(layout());
         AtExit stop = AtExit.run(cluster::stop);
         try {
             start(cluster);
@@ -94,6 +104,21 @@ public final class DevClusterCommand implements Callable<Integer> {
         } finally {
             stop.close();
         }
+    }
+
+    private LocalCluster cluster(ClusterLayout layout) throws IOException {
+        DevSecurity security = new DevSecurity(directory);
+        secure |= Files.exists(security.profiles()); // a secured cluster stays secured
+        if (!secure) {
+            return new LocalCluster(mainClass, directory, layout, sets, Credentials.NONE);
+        }
+        security.createUnlessPresent(layout.bootstrap());
+        return new LocalCluster(
+                mainClass,
+                directory,
+                layout,
+                Stream.concat(security.settings().stream(), sets.stream()).toList(),
+                security.administrator());
     }
 
     private void start(LocalCluster cluster) throws IOException, InterruptedException {
@@ -174,6 +199,13 @@ public final class DevClusterCommand implements Callable<Integer> {
                     cluster.logFile(node));
         }
         table.writeTo(streams.out());
+        if (secure) {
+            streams.err()
+                    .println(
+                            "export TAFFRAIL_CLIENT_CONFIG='"
+                                    + new DevSecurity(directory).profiles()
+                                    + "'");
+        }
         streams.err()
                 .println(
                         "export TAFFRAIL_BOOTSTRAP="

@@ -3,6 +3,7 @@ package io.taffrail.cli.node;
 
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
+import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.BrokerSummary.State;
 import io.taffrail.client.admin.ClusterDescription;
@@ -31,6 +32,7 @@ public final class LocalCluster {
     private final Path directory;
     private final ClusterLayout layout;
     private final List<String> furtherSettings;
+    private final Credentials credentials;
     private final List<ChildNode> processes = new ArrayList<>();
     private boolean stopping;
 
@@ -41,7 +43,12 @@ public final class LocalCluster {
      * @param furtherSettings additional settings of every node, each as {@code key=value}
      */
     LocalCluster(
-            String mainClass, Path directory, ClusterLayout layout, List<String> furtherSettings) {
+            String mainClass,
+            Path directory,
+            ClusterLayout layout,
+            List<String> furtherSettings,
+            Credentials credentials) {
+        this.credentials = credentials;
         this.mainClass = mainClass;
         this.directory = directory.toAbsolutePath();
         this.layout = layout;
@@ -52,7 +59,12 @@ public final class LocalCluster {
     /** Creates a cluster of {@code nodes} nodes on free ports, without starting it. */
     public static LocalCluster onFreePorts(String mainClass, Path directory, int nodes)
             throws IOException {
-        return new LocalCluster(mainClass, directory, ClusterLayout.onFreePorts(nodes), List.of());
+        return new LocalCluster(
+                mainClass,
+                directory,
+                ClusterLayout.onFreePorts(nodes),
+                List.of(),
+                Credentials.NONE);
     }
 
     public int size() {
@@ -105,7 +117,7 @@ public final class LocalCluster {
 
     /** Waits until there is an active controller and all brokers are active. */
     public void awaitReady() throws IOException, InterruptedException {
-        try (TaffrailClient client = Connection.openTo(bootstrap())) {
+        try (TaffrailClient client = Connection.openTo(bootstrap(), credentials)) {
             await(client, "the cluster is not ready", this::isReady);
         }
     }

@@ -5,6 +5,7 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.cluster.ClusterTables;
 import io.taffrail.cli.node.LocalCluster;
 import io.taffrail.cli.topic.TopicTables;
+import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.TopicDescription;
@@ -29,7 +30,7 @@ final class Tour {
 
     LocalCluster run() throws IOException, InterruptedException {
         narration.step("Starting three nodes with data in " + temporary.directory(), this::start);
-        try (TaffrailClient client = Connection.openTo(cluster.bootstrap())) {
+        try (TaffrailClient client = Connection.openTo(cluster.bootstrap(), Credentials.NONE)) {
             narration.step("Creating the topic '" + TOPIC + "'", () -> makeTopic(client));
             FileRoundTrip roundTrip = new FileRoundTrip(client, TOPIC, file);
             narration.step(

@@ -26,7 +26,7 @@ public final class ThrottleOption {
     }
 
     /** Converter for bytes per second. */
-    static final class Rate implements ITypeConverter<Long> {
+    public static final class Rate implements ITypeConverter<Long> {
         private static final Pattern FORM = Pattern.compile("([0-9]{1,9})([kMG]?)");
 
         @Override

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.fake.FakeAdminCluster;
+import io.taffrail.client.Credentials;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
@@ -30,7 +31,7 @@ class NumberedReadingTest {
     void start() {
         cluster = new FakeAdminCluster();
         cluster.createTopic("ticks", 1);
-        client = Connection.openTo(cluster.bootstrap());
+        client = Connection.openTo(cluster.bootstrap(), Credentials.NONE);
     }
 
     @AfterEach

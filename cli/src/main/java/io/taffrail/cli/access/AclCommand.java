@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.access;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
+import io.taffrail.cli.json.AccessJson;
+import io.taffrail.client.Admin;
+import io.taffrail.client.admin.AccessCheck;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.Permission;
+import java.io.IOException;
+import java.util.Collection;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+
+/** {@code taffrail acl} with its commands. */
+@Command(
+        name = "acl",
+        description =
+                "Show and change what principals may do. Everything without a rule is denied.")
+public final class AclCommand {
+    private final Streams streams;
+    private final Connection connection;
+
+    public AclCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Command(name = "list", description = "List the rules, sorted by principal.")
+    void list(@Mixin OutputOption output) throws IOException {
+        Collection<AccessRule> rules = connection.ask(Admin::describeAccess).rules();
+        if (output.json()) {
+            try (JsonLines lines = new JsonLines(streams.out())) {
+                for (AccessRule rule : rules) {
+                    lines.line(json -> AccessJson.rule(json, rule));
+                }
+            }
+            return;
+        }
+        Table table = new Table("PRINCIPAL", "OPERATION", "RESOURCE");
+        rules.forEach(rule -> table.row(rule.principal(), rule.operation(), rule.resource()));
+        table.writeTo(streams.out());
+    }
+
+    @Command(name = "add", description = "Allow principals an operation on resources.")
+    void add(@Mixin RuleArguments arguments) {
+        AccessRule rule = arguments.rule();
+        boolean changed = connection.ask(admin -> admin.alterAccess(AccessChange.add(rule)));
+        streams.err().println((changed ? "added the rule: " : "the rule exists already: ") + rule);
+    }
+
+    @Command(name = "remove", description = "Remove a rule. Open streams that depend on it end.")
+    void remove(@Mixin RuleArguments arguments) throws CommandFailedException {
+        AccessRule rule = arguments.rule();
+        if (!connection.ask(admin -> admin.alterAccess(AccessChange.remove(rule)))) {
+            throw new CommandFailedException(
+                    "there is no rule '" + rule + "'. List the rules with 'taffrail acl list'");
+        }
+        streams.err().println("removed the rule: " + rule);
+    }
+
+    @Command(
+            name = "check",
+            description =
+                    "Show which rule gives a principal a permission. Exit with 1 if it is denied.")
+    int check(@Mixin RuleArguments arguments, @Mixin OutputOption output) throws IOException {
+        AccessRule asked = arguments.exact();
+        Permission permission =
+                new Permission(asked.operation(), asked.kind(), asked.name().text());
+        AccessCheck check =
+                connection.ask(admin -> admin.checkAccess(asked.principal().text(), permission));
+        if (output.json()) {
+            try (JsonLines lines = new JsonLines(streams.out())) {
+                lines.line(json -> AccessJson.check(json, check));
+            }
+        } else {
+            streams.out().write((sentence(check) + "\n").getBytes(UTF_8));
+        }
+        if (!check.enforced()) {
+            streams.err()
+                    .println(
+                            "warning: the broker does not enforce TLS, so callers without it may do everything");
+        }
+        return check.allowed() ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
+
+    private static String sentence(AccessCheck check) {
+        if (!check.allowed()) {
+            return "denied: no rule allows it";
+        }
+        return check.rule()
+                .map(rule -> "allowed by the rule: " + rule)
+                .orElse("allowed by security.administrators or security.nodes");
+    }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.access;
+
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
+import io.taffrail.cli.json.AccessJson;
+import io.taffrail.cli.reassign.ThrottleOption;
+import io.taffrail.client.Admin;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Quota;
+import java.io.IOException;
+import java.util.Collection;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code taffrail quota} with its commands. */
+@Command(
+        name = "quota",
+        description = "Show and change the rates that each principal may use on each broker.")
+public final class QuotaCommand {
+    private final Streams streams;
+    private final Connection connection;
+
+    public QuotaCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    /** Principals as the argument of a command. */
+    static final class Principals {
+        @Spec(Spec.Target.MIXEE)
+        private CommandSpec spec;
+
+        @Parameters(paramLabel = "PRINCIPAL", description = RuleArguments.PRINCIPAL)
+        private String text;
+
+        Quota quota(long bytesIn, long bytesOut, long requests) {
+            try {
+                return new Quota(NamePattern.parse(text), bytesIn, bytesOut, requests);
+            } catch (IllegalArgumentException e) {
+                throw new ParameterException(spec.commandLine(), e.getMessage());
+            }
+        }
+    }
+
+    /** Rates as options of a command. */
+    static final class Rates {
+        @Option(
+                names = "--bytes-in",
+                paramLabel = "BYTES",
+                converter = ThrottleOption.Rate.class,
+                description = "Limit the produced bytes per second, such as 10M.")
+        private long bytesIn;
+
+        @Option(
+                names = "--bytes-out",
+                paramLabel = "BYTES",
+                converter = ThrottleOption.Rate.class,
+                description = "Limit the consumed bytes per second.")
+        private long bytesOut;
+
+        @Option(
+                names = "--requests",
+                paramLabel = "N",
+                description = "Limit the requests per second.")
+        private long requests;
+    }
+
+    @Command(name = "list", description = "List the quotas, sorted by principal. 0 means no limit.")
+    void list(@Mixin OutputOption output) throws IOException {
+        Collection<Quota> quotas = connection.ask(Admin::describeAccess).quotas();
+        if (output.json()) {
+            try (JsonLines lines = new JsonLines(streams.out())) {
+                for (Quota quota : quotas) {
+                    lines.line(json -> AccessJson.quota(json, quota));
+                }
+            }
+            return;
+        }
+        Table table = new Table("PRINCIPAL", "BYTES IN/S", "BYTES OUT/S", "REQUESTS/S");
+        quotas.forEach(
+                quota ->
+                        table.row(
+                                quota.principal(),
+                                quota.bytesIn(),
+                                quota.bytesOut(),
+                                quota.requests()));
+        table.writeTo(streams.out());
+    }
+
+    @Command(
+            name = "set",
+            description =
+                    "Replace a quota. Rates that are left out have no limit. If several quotas"
+                            + " match a principal, only the most specific one counts.")
+    void set(@Mixin Principals principals, @Mixin Rates rates) {
+        Quota quota = principals.quota(rates.bytesIn, rates.bytesOut, rates.requests);
+        if (quota.equals(Quota.none(quota.principal()))) {
+            throw new ParameterException(
+                    principals.spec.commandLine(), "set --bytes-in, --bytes-out or --requests");
+        }
+        connection.ask(admin -> admin.alterAccess(AccessChange.set(quota)));
+        streams.err().println("set the quota of " + quota.principal());
+    }
+
+    @Command(name = "remove", description = "Remove a quota.")
+    void remove(@Mixin Principals principals) throws CommandFailedException {
+        Quota none = principals.quota(0, 0, 0);
+        if (!connection.ask(admin -> admin.alterAccess(AccessChange.set(none)))) {
+            throw new CommandFailedException(
+                    "there is no quota of "
+                            + none.principal()
+                            + ". List them with 'taffrail quota list'");
+        }
+        streams.err().println("removed the quota of " + none.principal());
+    }
+}
