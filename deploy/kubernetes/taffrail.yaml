@@ -85,7 +85,7 @@ data:
     api.listen: 0.0.0.0:9650
     raft.listen: 0.0.0.0:9651
     http.listen: 0.0.0.0:9652
-    # There is no TLS and no authentication yet. The NetworkPolicy limits who can connect.
+    # TLS is not enforced. Only the NetworkPolicy limits who can connect.
     insecure.listen: true
 ---
 # Address for clients. Any broker serves every request.
@@ -166,7 +166,7 @@ spec:
         app.kubernetes.io/component: node
       annotations:
         # restarts the pods when the configuration changes
-        taffrail.io/config-checksum: 6b33c05048770059bdaa99a7f6203eceef5b5edb353e63d1068465d718f324b0
+        taffrail.io/config-checksum: 3260f22a4a1b9a65f2d890f1a1e4424dbdd977a0936219c51f1f03e99eb87a1c
     spec:
       serviceAccountName: taffrail
       automountServiceAccountToken: false

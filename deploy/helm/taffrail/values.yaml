@@ -52,7 +52,13 @@ preStopSleepSeconds: 3
 # after 60 s at the latest.
 terminationGracePeriodSeconds: 75
 
-# There is no TLS and no authentication yet: every program that reaches port 9650 can read, write and delete all data.
+# See docs/security.md. Administrators and tokens are settings in config.
+tls:
+  secret: "" # Secret with tls.crt, tls.key and ca.crt for all nodes, as cert-manager writes it. Default: no TLS
+  principal: "" # principal of that certificate, such as cert:taffrail-node
+  mode: enforce # to secure a running cluster, upgrade three times: accept, prefer, enforce
+
+# Unless TLS is enforced, every program that reaches port 9650 can read, write and delete all data.
 networkPolicy:
   enabled: true
   # Sources that may connect to the API (9650), as in a NetworkPolicy. Default: all pods of the release's namespace.

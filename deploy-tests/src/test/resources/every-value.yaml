@@ -10,6 +10,9 @@ config:
   topic.flush: commit
   auto.replace.lost.disk: true
   api.stop.grace.ms: 30000
+tls:
+  secret: node-certificate
+  principal: cert:node
 storage:
   size: 1Ti
   class: fast

@@ -86,3 +86,30 @@ fsGroupChangePolicy: OnRootMismatch
 seccompProfile:
   type: RuntimeDefault
 {{- end }}
+
+{{/* Not empty if the nodes serve only TLS. */}}
+{{- define "taffrail.enforcesTls" -}}
+{{ if and .Values.tls.secret (eq .Values.tls.mode "enforce") }}true{{ end }}
+{{- end }}
+
+{{/* Variables with which commands use the certificate of the nodes. */}}
+{{- define "taffrail.tlsEnv" -}}
+- name: TAFFRAIL_CLIENT_TLS_CA
+  value: /etc/taffrail-tls/ca.crt
+- name: TAFFRAIL_CLIENT_TLS_CERT
+  value: /etc/taffrail-tls/tls.crt
+- name: TAFFRAIL_CLIENT_TLS_KEY
+  value: /etc/taffrail-tls/tls.key
+{{- end }}
+
+{{- define "taffrail.tlsMount" -}}
+- name: tls
+  mountPath: /etc/taffrail-tls
+  readOnly: true
+{{- end }}
+
+{{- define "taffrail.tlsVolume" -}}
+- name: tls
+  secret:
+    secretName: {{ .Values.tls.secret }}
+{{- end }}

@@ -13,8 +13,17 @@ data:
     api.listen: 0.0.0.0:9650
     raft.listen: 0.0.0.0:9651
     http.listen: 0.0.0.0:9652
-    # There is no TLS and no authentication yet. The NetworkPolicy limits who can connect.
+    {{- if .Values.tls.secret }}
+    tls.certificate: /etc/taffrail-tls/tls.crt
+    tls.key: /etc/taffrail-tls/tls.key
+    tls.ca: /etc/taffrail-tls/ca.crt
+    security.nodes: {{ required "tls.principal is missing: the principal of the certificate in tls.secret, such as cert:taffrail-node" .Values.tls.principal | quote }}
+    security.mode: {{ .Values.tls.mode }}
+    {{- end }}
+    {{- if not (include "taffrail.enforcesTls" .) }}
+    # TLS is not enforced. Only the NetworkPolicy limits who can connect.
     insecure.listen: true
+    {{- end }}
     {{- range $key, $value := .Values.config }}
     {{ $key }}: {{ kindIs "float64" $value | ternary (toJson $value) (toString $value) | quote }}
     {{- end }}

@@ -1,4 +1,7 @@
 {{- if .Values.serviceMonitor.enabled }}
+{{- if eq (toString (index (.Values.config | default dict) "http.metrics.protected")) "true" }}
+{{- fail "this ServiceMonitor has no credentials for http.metrics.protected: disable it, and write one with those of your Prometheus" }}
+{{- end }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:

@@ -1,5 +1,7 @@
 {{- $name := include "taffrail.name" . }}
-{{- $stopSeconds := add .Values.preStopSleepSeconds (divf (index (.Values.config | default dict) "api.stop.grace.ms" | default 10000 | float64) 1000 | ceil) 5 }}
+{{- $config := .Values.config | default dict }}
+{{- $https := eq (toString (index $config "http.metrics.protected")) "true" }}
+{{- $stopSeconds := add .Values.preStopSleepSeconds (divf (index $config "api.stop.grace.ms" | default 10000 | float64) 1000 | ceil) 5 }}
 {{- if gt $stopSeconds (int64 .Values.terminationGracePeriodSeconds) }}
 {{- fail (printf "terminationGracePeriodSeconds is %d, but a node may need %d s to stop: preStopSleepSeconds, api.stop.grace.ms, and 5 s to hand over and close its logs" (int64 .Values.terminationGracePeriodSeconds) $stopSeconds) }}
 {{- end }}
@@ -32,7 +34,7 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: {{ $name }}
-      automountServiceAccountToken: false
+      automountServiceAccountToken: {{ hasKey $config "jwt.fetch.token.file" }}
       enableServiceLinks: false
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds }}
       securityContext:
@@ -101,6 +103,7 @@ spec:
                   fieldPath: metadata.namespace
             - name: TAFFRAIL_API_ADVERTISED
               value: $(POD_NAME).{{ $name }}-nodes.$(POD_NAMESPACE).svc:9650
+            {{- if $.Values.tls.secret }}{{ include "taffrail.tlsEnv" $ | nindent 12 }}{{ end }}
             {{- with include "taffrail.javaOptions" . }}
             - name: TAFFRAIL_JAVA_OPTS
               value: {{ . | quote }}
@@ -117,6 +120,9 @@ spec:
             httpGet:
               path: /healthz
               port: http
+              {{- if $https }}
+              scheme: HTTPS
+              {{- end }}
             periodSeconds: 1
             timeoutSeconds: 5
             failureThreshold: 900
@@ -125,6 +131,9 @@ spec:
             httpGet:
               path: /healthz
               port: http
+              {{- if $https }}
+              scheme: HTTPS
+              {{- end }}
             periodSeconds: 10
             timeoutSeconds: 10
             failureThreshold: 6
@@ -133,6 +142,9 @@ spec:
             httpGet:
               path: /readyz
               port: http
+              {{- if $https }}
+              scheme: HTTPS
+              {{- end }}
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 3
@@ -156,12 +168,14 @@ spec:
               readOnly: true
             - name: tmp
               mountPath: /tmp
+            {{- if $.Values.tls.secret }}{{ include "taffrail.tlsMount" $ | nindent 12 }}{{ end }}
       volumes:
         - name: config
           configMap:
             name: {{ $name }}
         - name: tmp
           emptyDir: {}
+        {{- if $.Values.tls.secret }}{{ include "taffrail.tlsVolume" $ | nindent 8 }}{{ end }}
   volumeClaimTemplates:
     - metadata:
         name: data

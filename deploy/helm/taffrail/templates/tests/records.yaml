@@ -54,12 +54,15 @@ spec:
           env:
             - name: TAFFRAIL_BOOTSTRAP
               value: {{ include "taffrail.name" $ }}:9650
+            {{- if $.Values.tls.secret }}{{ include "taffrail.tlsEnv" $ | nindent 12 }}{{ end }}
           securityContext:
             {{- include "taffrail.containerSecurity" $ | nindent 12 }}
           volumeMounts:
             - name: tmp
               mountPath: /tmp
+            {{- if $.Values.tls.secret }}{{ include "taffrail.tlsMount" $ | nindent 12 }}{{ end }}
       {{- end }}
       volumes:
         - name: tmp
           emptyDir: {}
+        {{- if $.Values.tls.secret }}{{ include "taffrail.tlsVolume" $ | nindent 8 }}{{ end }}

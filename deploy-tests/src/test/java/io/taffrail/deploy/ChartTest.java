@@ -54,6 +54,8 @@ final class ChartTest {
 
         NodeConfig config = new PodConfig(manifest).load(4, Map.of(PodConfig.ORDINAL, "4"));
         assertThat(config.rack()).isEmpty();
+        assertThat(config.security().orElseThrow().acceptsPlaintext()).isFalse();
+        assertThat(text).contains("secretName: node-certificate").doesNotContain("insecure.listen");
         assertThat(config.topics().partitions()).isEqualTo(6);
         assertThat(config.topics().defaults().inherited(TopicSetting.RETENTION_MS))
                 .isEqualTo("31536000000");
