@@ -7,6 +7,7 @@
 #   bench.sh store [options]       whole logs on a disk; --help lists the options
 #   bench.sh failover [options]    how long writes stand still when nodes fail; --help lists the options
 #   bench.sh compare [options]     Taffrail and Kafka in turn; --help lists the options
+#   bench.sh security [FLOOD...]   what TLS and permissions cost; a client beside floods
 #   bench.sh jmh [pattern] [...]   JMH's own command line; -h lists the options
 #
 # MVN_ARGS (such as -o) go to Maven, JAVA_ARGS to the measured JVM.
@@ -57,7 +58,7 @@ command=${1:-}
 if (($# > 0)); then
     shift
 fi
-if [[ $command == store || $command == failover || $command == jmh ]] && [[ ! -f $class_path_file ]]; then
+if [[ $command == store || $command == failover || $command == security || $command == jmh ]] && [[ ! -f $class_path_file ]]; then
     build
 fi
 case $command in
@@ -73,6 +74,11 @@ case $command in
         # shellcheck disable=SC2046,SC2086
         exec "$java" -Xms512m -Xmx512m $(jvm_args) ${JAVA_ARGS:-} \
             -cp "$(class_path)" io.taffrail.benchmark.failover.FailoverBenchmark "$@"
+        ;;
+    security)
+        # shellcheck disable=SC2046,SC2086
+        exec "$java" -Xms1g -Xmx1g $(jvm_args) ${JAVA_ARGS:-} \
+            -cp "$(class_path)" io.taffrail.benchmark.security.SecurityBenchmark "$@"
         ;;
     compare)
         [[ -f $class_path_file && -z $(find "$root"/*/src/main -newer "$class_path_file" -print -quit) ]] || build

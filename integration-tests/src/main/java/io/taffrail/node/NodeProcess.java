@@ -179,7 +179,7 @@ public final class NodeProcess implements AutoCloseable {
     }
 
     /** Waits until the node serves its API, even if it is not ready. */
-    void awaitServing() throws IOException {
+    public void awaitServing() throws IOException {
         long deadline = System.nanoTime() + START.toNanos();
         while (!serves()) {
             goOnUntil(deadline);
@@ -312,5 +312,10 @@ public final class NodeProcess implements AutoCloseable {
             process.destroyForcibly();
             awaitEnd();
         }
+    }
+
+    /** Returns the address of metrics and health. */
+    public HostPort http() {
+        return httpAddress;
     }
 }

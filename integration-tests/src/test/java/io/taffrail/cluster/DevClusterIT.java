@@ -54,6 +54,34 @@ class DevClusterIT {
         }
     }
 
+    @Test
+    void aSecuredClusterKeepsItsRulesAndStaysSecured() throws Exception {
+        try (Running cluster = start("--nodes", Integer.toString(NODES), "--secure")) {
+            assertThat(as("app", "topic", "create", "orders").err())
+                    .contains("cert:app lacks the permission create topic:orders");
+            as("admin", "acl", "add", "cert:app", "create", "topic:orders").requireDone();
+            stop(cluster);
+        }
+        try (Running again = start()) {
+            assertThat(operator.run("topic", "list").err()).contains("this node serves only TLS");
+            as("app", "topic", "create", "orders").requireDone();
+            stop(again);
+        }
+    }
+
+    private Operator.Command as(String name, Object... arguments) {
+        Path tls = folder.resolve("data/tls");
+        return operator.run(
+                Operator.arguments(
+                        List.of(arguments),
+                        "--tls-ca",
+                        tls.resolve("ca.pem"),
+                        "--tls-cert",
+                        tls.resolve(name + ".pem"),
+                        "--tls-key",
+                        tls.resolve(name + ".key")));
+    }
+
     private void assertStored(Path file) throws IOException {
         byte[] consumed = operator.done("consume", "orders", "--until-end").bytes();
         byte[] produced = Files.readAllBytes(file);

@@ -235,4 +235,10 @@ final class Workload implements AutoCloseable {
             members.forEach(GroupReader::close);
         }
     }
+
+    /** Starts a light load with the given credentials. */
+    static Workload begin(ClientSettings settings, IntFunction<Path> data, NewTopic topic) {
+        return new Workload(
+                data, topic, Duration.ofMillis(100), settings, ProducerSettings.defaults());
+    }
 }

@@ -4,6 +4,9 @@ package io.taffrail.node.errors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.LogError;
+import io.taffrail.node.security.IdentityTests;
+import io.taffrail.node.security.PermissionTests;
+import io.taffrail.node.security.QuotaTests;
 import java.lang.reflect.Method;
 import java.util.EnumSet;
 import java.util.List;
@@ -20,11 +23,13 @@ class ErrorTableTest {
                     GroupErrorsIT.class,
                     TwoNodesErrorsIT.class,
                     RestartedNodeErrorsIT.class,
-                    LonelyBrokerErrorsIT.class);
+                    LonelyBrokerErrorsIT.class,
+                    IdentityTests.class,
+                    PermissionTests.class,
+                    QuotaTests.class);
 
     /** Errors that no node sends, because there are no quotas and only one kind of group. */
-    private static final Set<LogError> NOT_ISSUED =
-            EnumSet.of(LogError.QUOTA_EXCEEDED, LogError.WRONG_GROUP_KIND);
+    private static final Set<LogError> NOT_ISSUED = EnumSet.of(LogError.WRONG_GROUP_KIND);
 
     @ParameterizedTest
     @EnumSource

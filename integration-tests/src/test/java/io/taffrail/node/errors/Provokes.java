@@ -10,6 +10,6 @@ import java.lang.annotation.Target;
 /** Error that a test provokes, from the table of errors. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
-@interface Provokes {
+public @interface Provokes {
     LogError value();
 }

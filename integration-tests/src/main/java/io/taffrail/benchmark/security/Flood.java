@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.security;
+
+import com.google.common.net.InetAddresses;
+import com.google.protobuf.ByteString;
+import io.taffrail.api.v1.AppendRequest;
+import io.taffrail.api.v1.NewRecord;
+import io.taffrail.client.Credentials;
+import io.taffrail.node.security.Abuse;
+import io.taffrail.node.security.RudeConnection;
+import io.taffrail.node.security.SecuredNode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Process with clients that flood a node on this machine from 127.0.0.2, until its stdin ends. */
+public enum Flood {
+    /** New connections, each with a full handshake. */
+    HANDSHAKES,
+    /** Calls without an identity. */
+    ANONYMOUS_CALLS,
+    /** Calls of a principal that lacks the permission. */
+    FORBIDDEN_CALLS,
+    /** Allowed calls far above the principal's quota. */
+    CALLS_ABOVE_QUOTA,
+    /** Each {@link Abuse} in turn, by that principal. */
+    MEMORY;
+
+    private static final int CLIENTS = 4;
+
+    /**
+     * Floods a node. The arguments are the kind, the port, and the folder of the {@link
+     * SecuredNode}.
+     */
+    public static void main(String[] args) throws IOException {
+        Flood flood = valueOf(args[0]);
+        Credentials anonymous = Credentials.NONE.withCa(Path.of(args[2], "ca.pem"));
+        Credentials credentials =
+                flood == ANONYMOUS_CALLS
+                        ? anonymous
+                        : anonymous.withCertificate(
+                                Path.of(args[2], "rude.pem"), Path.of(args[2], "rude.key"));
+        for (int i = 0; i < CLIENTS; i++) {
+            int first = 2 * i;
+            new Thread(() -> flood.repeat(credentials, Integer.parseInt(args[1]), first)).start();
+        }
+        System.in.readAllBytes();
+        Runtime.getRuntime().halt(0);
+    }
+
+    private void repeat(Credentials credentials, int port, int first) {
+        for (int round = first; ; round++) {
+            try (RudeConnection node =
+                    RudeConnection.open(
+                            SecuredNode.tls(credentials),
+                            port,
+                            InetAddresses.forString("127.0.0.2"))) {
+                switch (this) {
+                    case HANDSHAKES -> {}
+                    case ANONYMOUS_CALLS, FORBIDDEN_CALLS -> append(node, "forbidden");
+                    case CALLS_ABOVE_QUOTA -> append(node, Abuse.TOPIC);
+                    case MEMORY ->
+                            List.of(Abuse.values()).get(round % Abuse.values().length).commit(node);
+                }
+            } catch (IOException e) {
+                // The node has closed the connection: open the next one.
+            }
+        }
+    }
+
+    private static void append(RudeConnection node, String topic) throws IOException {
+        byte[] request =
+                AppendRequest.newBuilder()
+                        .setTopic(topic)
+                        .addRecords(
+                                NewRecord.newBuilder()
+                                        .setValue(ByteString.copyFrom(new byte[1000])))
+                        .build()
+                        .toByteArray();
+        while (true) {
+            node.call("Append");
+            node.send(request, 0, false);
+            node.halfClose();
+        }
+    }
+}

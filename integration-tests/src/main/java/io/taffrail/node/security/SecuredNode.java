@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.security;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import io.grpc.ManagedChannel;
+import io.taffrail.api.transport.TlsContexts;
+import io.taffrail.api.transport.TlsIdentity;
+import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.client.Admin;
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Credentials;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.BrokerSummary;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.connection.BrokerChannels;
+import io.taffrail.model.Clock;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.node.NodeProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Date;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+
+/** Node process with TLS, together with its CA, its issuer of tokens, and an administrator. */
+public final class SecuredNode implements AutoCloseable {
+    private static final String ISSUER = "https://issuer.invalid";
+
+    private final Path folder;
+    private final DevAuthority authority;
+    private final Credentials own;
+    private final Credentials administrator;
+    private final ECKey signing;
+    private final NodeProcess process;
+    private final TaffrailClient client;
+    private final Deque<Runnable> closing = new ConcurrentLinkedDeque<>();
+
+    /** Starts the node, and waits until its broker is active. */
+    public static SecuredNode start(Path folder, List<String> jvmOptions, String... sets)
+            throws Exception {
+        return new SecuredNode(folder, jvmOptions, List.of(sets));
+    }
+
+    private SecuredNode(Path folder, List<String> jvmOptions, List<String> more) throws Exception {
+        this.folder = folder;
+        authority = DevAuthority.create(folder);
+        own = authority.issueNode("node");
+        administrator = authority.issueClient("admin");
+        signing = new ECKeyGenerator(Curve.P_256).keyID("first").generate();
+        List<String> sets = new ArrayList<>(more);
+        sets.addAll(
+                List.of(
+                        "tls.certificate=" + own.tlsCert().orElseThrow(),
+                        "tls.key=" + own.tlsKey().orElseThrow(),
+                        "tls.ca=" + own.tlsCa().orElseThrow(),
+                        "security.nodes=cert:node",
+                        "security.administrators=cert:admin",
+                        "audit.file=" + folder.resolve("audit.log"),
+                        "jwt.issuer=" + ISSUER,
+                        "jwt.audience=taffrail",
+                        "jwt.keys="
+                                + Files.writeString(
+                                        folder.resolve("keys.json"),
+                                        new JWKSet(signing).toString())));
+        process = NodeProcess.prepare(folder, jvmOptions, sets);
+        process.launch();
+        process.awaitServing();
+        client = client(administrator);
+        while (admin().describeCluster().join().brokers().stream()
+                .noneMatch(broker -> broker.state() == BrokerSummary.State.ACTIVE)) {
+            TimeUnit.MILLISECONDS.sleep(20);
+        }
+    }
+
+    public NodeProcess process() {
+        return process;
+    }
+
+    public DevAuthority authority() {
+        return authority;
+    }
+
+    /** Returns the node's own certificate. */
+    public Credentials own() {
+        return own;
+    }
+
+    public Credentials administrator() {
+        return administrator;
+    }
+
+    /** Returns credentials for TLS without an identity. */
+    public Credentials anonymous() {
+        return Credentials.NONE.withCa(own.tlsCa().orElseThrow());
+    }
+
+    public Admin admin() {
+        return client.admin();
+    }
+
+    public void createTopics(String... names) {
+        for (String name : names) {
+            admin().createTopic(NewTopic.named(name).withConfig("flush", "os")).join();
+        }
+    }
+
+    /** Adds rules, each written as {@code PRINCIPAL OPERATION RESOURCE}. */
+    public void allow(String... rules) {
+        admin().alterAccess(AccessChange.add(rules(rules))).join();
+    }
+
+    public void revoke(String... rules) {
+        admin().alterAccess(AccessChange.remove(rules(rules))).join();
+    }
+
+    private static AccessRule[] rules(String... rules) {
+        return Stream.of(rules)
+                .map(rule -> rule.split(" "))
+                .map(words -> AccessRule.parse(words[0], words[1], words[2]))
+                .toArray(AccessRule[]::new);
+    }
+
+    /** Writes the token file of a subject, or replaces it. */
+    public Credentials token(String subject, Instant expiry) throws IOException, JOSEException {
+        SignedJWT token =
+                new SignedJWT(
+                        new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(signing.getKeyID()).build(),
+                        new JWTClaimsSet.Builder()
+                                .issuer(ISSUER)
+                                .audience("taffrail")
+                                .subject(subject)
+                                .expirationTime(Date.from(expiry))
+                                .build());
+        token.sign(new ECDSASigner(signing));
+        return anonymous()
+                .withTokenFile(
+                        Files.writeString(
+                                folder.resolve(subject + ".token"), token.serialize() + "\n"));
+    }
+
+    public Credentials token(String subject) throws IOException, JOSEException {
+        return token(subject, Instant.now().plus(Duration.ofHours(1)));
+    }
+
+    /** Returns a client, which is closed with the node. */
+    public TaffrailClient client(Credentials credentials) {
+        TaffrailClient opened = TaffrailClient.connect(settings(credentials));
+        closing.push(opened::close);
+        return opened;
+    }
+
+    /** Returns a new channel for stubs, which is closed with the node. */
+    public ManagedChannel channel(Credentials credentials) {
+        BrokerChannels channels = new BrokerChannels(settings(credentials), Clock.SYSTEM);
+        closing.push(channels::close);
+        return channels.channel(process.api(), io.taffrail.client.connection.Traffic.CONTROL);
+    }
+
+    private ClientSettings settings(Credentials credentials) {
+        return ClientSettings.of(process.api().toString()).withCredentials(credentials);
+    }
+
+    /** Returns a context of the JDK for clients with these credentials. */
+    public static SSLContext tls(Credentials files) throws IOException {
+        return TlsContexts.jdk(
+                files.tlsCert().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(
+                                TlsIdentity.read(
+                                        files.tlsCert().get(), files.tlsKey().orElseThrow())),
+                TlsContexts.trust(files.tlsCa()));
+    }
+
+    public List<String> auditLines() throws IOException {
+        return Files.readAllLines(folder.resolve("audit.log"));
+    }
+
+    @Override
+    public void close() {
+        try (process) {
+            closing.forEach(Runnable::run);
+        }
+    }
+}

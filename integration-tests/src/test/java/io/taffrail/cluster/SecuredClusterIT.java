@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Credentials;
+import io.taffrail.client.admin.NewTopic;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Forms a new cluster whose nodes enforce TLS. {@link SecurityGuideIT} secures a running one. */
+@Timeout(300)
+class SecuredClusterIT {
+    @Test
+    void replicatesAndRunsGroupsForAClientWithRules(@TempDir Path folder) throws Exception {
+        DevAuthority authority = DevAuthority.create(folder);
+        Credentials node = authority.issueNode("node");
+        Path ca = node.tlsCa().orElseThrow();
+        Path certificate = node.tlsCert().orElseThrow();
+        Path key = node.tlsKey().orElseThrow();
+        try (ClusterProcesses cluster =
+                ClusterProcesses.start(
+                        folder,
+                        ClusterOptions.combined(2)
+                                .with(
+                                        "tls.ca=" + ca,
+                                        "tls.certificate=" + certificate,
+                                        "tls.key=" + key,
+                                        "security.nodes=cert:node"))) {
+            Object[] tls = {"--tls-ca", ca, "--tls-cert", certificate, "--tls-key", key};
+            new Operator(cluster)
+                    .done(
+                            Operator.arguments(
+                                    List.of("acl", "add", "cert:app", "admin", "topic:orders"),
+                                    tls));
+            new Operator(cluster)
+                    .done(
+                            Operator.arguments(
+                                    List.of("acl", "add", "cert:app", "read", "group:*"), tls));
+            for (ClusterNode each : cluster.nodes()) {
+                new Operator(each.api().toString())
+                        .done(
+                                Operator.arguments(
+                                        List.of("acl", "check", "cert:app", "read", "group:any"),
+                                        tls));
+            }
+
+            try (Workload workload =
+                    Workload.begin(
+                                    ClientSettings.of(cluster.bootstrap())
+                                            .withCredentials(authority.issueClient("app")),
+                                    id -> cluster.node(id).data(),
+                                    NewTopic.named("orders")
+                                            .withAssignments(List.of(List.of(0, 1), List.of(1, 0))))
+                            .withGroup()) {
+                assertThat(workload.judge()).isEmpty();
+                assertThat(workload.failures()).isEmpty();
+            }
+        }
+    }
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.ManagedChannel;
+import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Consumer;
+import io.taffrail.client.Credentials;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.model.HostPort;
+import io.taffrail.model.LogError;
+import io.taffrail.node.errors.Provokes;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests of certificates and tokens on the three ports. */
+public abstract class IdentityTests {
+    private final SecuredNode node;
+    private final HostPort raft;
+
+    IdentityTests(SecuredNode node, HostPort raft) {
+        this.node = node;
+        this.raft = raft;
+    }
+
+    private static Object shownAt(HostPort address, Credentials credentials) throws IOException {
+        try (RudeConnection connection =
+                RudeConnection.open(
+                        SecuredNode.tls(credentials),
+                        address.port(),
+                        InetAddress.getLoopbackAddress())) {
+            return connection.certificate();
+        }
+    }
+
+    @Test
+    void raftAcceptsOnlyNodes() throws Exception {
+        assertThat(shownAt(raft, node.own())).isNotNull();
+
+        assertThatThrownBy(() -> shownAt(raft, node.administrator()))
+                .isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> shownAt(raft, node.anonymous())).isInstanceOf(IOException.class);
+        try (Socket plain = new Socket(InetAddress.getLoopbackAddress(), raft.port())) {
+            plain.getOutputStream().write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(UTF_8));
+            Calls.audited(node, "Raft handshake", "not TLS");
+        }
+        Calls.audited(node, "Raft handshake", "cert:admin is not in security.nodes");
+    }
+
+    @Test
+    void theSameNameFromAnotherCaOrInATokenIsSomeoneElse(@TempDir Path folder) throws Exception {
+        Credentials forged =
+                DevAuthority.create(folder)
+                        .issueClient("admin")
+                        .withCa(node.own().tlsCa().orElseThrow());
+
+        assertThatThrownBy(() -> Calls.append(node.channel(forged), "any", 1))
+                .hasMessageMatching("(?s)(UNAUTHENTICATED|UNAVAILABLE).*");
+        for (String name : List.of("admin", "cert:admin", "cert:node")) {
+            assertThat(
+                            Calls.refusal(
+                                            () ->
+                                                    Calls.append(
+                                                            node.channel(node.token(name)),
+                                                            "any",
+                                                            1))
+                                    .error())
+                    .isEqualTo(LogError.ACCESS_DENIED);
+        }
+    }
+
+    @Test
+    void clientRefusesANodeFromAnotherCa(@TempDir Path folder) throws Exception {
+        ClientSettings settings =
+                ClientSettings.of(node.process().api().toString())
+                        .withCredentials(DevAuthority.create(folder).issueClient("any"))
+                        .withConnectTimeout(Duration.ofMillis(1));
+        try (TaffrailClient client = TaffrailClient.connect(settings)) {
+            assertThatThrownBy(() -> client.admin().describeCluster().join())
+                    .hasMessageContaining("the TLS handshake with");
+        }
+        Calls.audited(node, "API handshake");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+    void speaksBothVersions(String version) throws IOException {
+        for (HostPort address : List.of(node.process().api(), raft, node.process().http())) {
+            try (SSLSocket socket =
+                    (SSLSocket)
+                            SecuredNode.tls(node.own())
+                                    .getSocketFactory()
+                                    .createSocket(address.host(), address.port())) {
+                socket.setEnabledProtocols(new String[] {version});
+                assertThat(socket.getSession().getProtocol()).isEqualTo(version);
+            }
+        }
+    }
+
+    @Test
+    void allPortsTakeUpANewCertificateButNotABrokenOne() throws Exception {
+        Object before = shownAt(raft, node.own());
+        Files.writeString(node.own().tlsKey().orElseThrow(), "half written");
+        Deadline.await(
+                "the node warns",
+                () -> node.process().log().contains("keeping the earlier TLS files"));
+        assertThat(shownAt(node.process().api(), node.anonymous())).isEqualTo(before);
+
+        node.authority().issueNode("node");
+
+        Deadline.await(
+                "Raft has another certificate", () -> !shownAt(raft, node.own()).equals(before));
+        assertThat(shownAt(node.process().api(), node.anonymous())).isNotEqualTo(before);
+        assertThat(
+                        Calls.get(node, node.anonymous(), "/healthz")
+                                .sslSession()
+                                .orElseThrow()
+                                .getPeerCertificates()[0])
+                .isNotEqualTo(before);
+    }
+
+    @Test
+    @Provokes(LogError.BAD_CREDENTIALS)
+    void expiryEndsOpenStreamsAndARenewedTokenFileContinuesThem() throws Exception {
+        node.createTopics("expiring");
+        node.allow("token:brief-* read topic:expiring");
+        Instant expiry = Instant.ofEpochSecond(Instant.now().getEpochSecond() + 4);
+        ManagedChannel lapsing = node.channel(node.token("brief-lapsing", expiry));
+        var stream = Calls.fetch(lapsing, "expiring");
+        Consumer renewed = node.client(node.token("brief-renewed", expiry)).newConsumer();
+        renewed.assign(PartitionRef.of("expiring", 0), StartFrom.earliest());
+        Deadline.await(
+                "the consumer reads",
+                () -> renewed.highWatermark(PartitionRef.of("expiring", 0)).isPresent());
+        node.token("brief-renewed");
+
+        assertThat(Calls.refusal(stream::read).message()).contains("has expired");
+        assertThat(Instant.now()).isBetween(expiry, expiry.plusSeconds(1));
+        assertThat(Calls.refusal(() -> Calls.fetch(lapsing, "expiring")).error())
+                .isEqualTo(LogError.BAD_CREDENTIALS);
+        Calls.append(node.channel(node.administrator()), "expiring", 1);
+        assertThat(renewed.poll(Duration.ofSeconds(30))).hasSize(1);
+    }
+
+    @Test
+    void healthIsOpenAndMetricsNeedAPermission() throws Exception {
+        node.allow("token:prometheus describe cluster");
+
+        Deadline.await(
+                "the node is ready",
+                () -> Calls.get(node, node.anonymous(), "/readyz").statusCode() == 200);
+        assertThat(Calls.get(node, node.anonymous(), "/metrics").statusCode()).isEqualTo(401);
+        assertThat(Calls.get(node, node.token("curious"), "/metrics").statusCode()).isEqualTo(403);
+        assertThat(Calls.get(node, node.token("prometheus"), "/metrics").body())
+                .contains(
+                        "taffrail_tls_certificate_expiry_seconds",
+                        "taffrail_security_refusals_total",
+                        "taffrail_audit_lost_total 0",
+                        "taffrail_security_plaintext_connections 0");
+    }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.base.Stopwatch;
+import io.grpc.ManagedChannel;
+import io.taffrail.client.Credentials;
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.model.LogError;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Quota;
+import io.taffrail.node.errors.Provokes;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests that quotas delay. They assert only shortest times, which a slow machine cannot break. */
+public abstract class QuotaTests {
+    private static final int RECORD_BYTES = 100_000;
+
+    /** Least time for two seconds' worth. The first second is free, and so is the last request. */
+    private static final Duration DELAY = Duration.ofMillis(850);
+
+    private final SecuredNode node;
+
+    QuotaTests(SecuredNode node) {
+        this.node = node;
+    }
+
+    /** Returns a client with a quota and a topic of its name. */
+    private Credentials limited(String name, long bytesIn, long bytesOut, long requests)
+            throws Exception {
+        node.createTopics(name);
+        node.allow("token:" + name + " admin topic:" + name);
+        node.admin()
+                .alterAccess(
+                        AccessChange.set(
+                                new Quota(
+                                        NamePattern.parse("token:" + name),
+                                        bytesIn,
+                                        bytesOut,
+                                        requests)))
+                .join();
+        return node.token(name);
+    }
+
+    @Test
+    void delaysAProducerWithoutLosingOrReorderingRecords() throws Exception {
+        Producer producer = node.client(limited("writer", 10 * RECORD_BYTES, 0, 0)).newProducer();
+        Stopwatch time = Stopwatch.createStarted();
+
+        var sent =
+                IntStream.range(0, 20)
+                        .mapToObj(
+                                i ->
+                                        producer.send(
+                                                ProducerRecord.of(
+                                                        "writer", new byte[RECORD_BYTES])))
+                        .toList();
+
+        for (int i = 0; i < sent.size(); i++) {
+            assertThat(sent.get(i).join().offset()).hasValue(i);
+        }
+        assertThat(time.elapsed()).isGreaterThan(DELAY);
+        assertThat(Calls.get(node, node.administrator(), "/metrics").body())
+                .contains(
+                        "taffrail_quota_delay_seconds_total{principal=\"token:writer\",quota=\"bytes_in\"}");
+    }
+
+    @Test
+    void delaysAReader() throws Exception {
+        ManagedChannel channel = node.channel(limited("fetcher", 0, 10 * RECORD_BYTES, 0));
+        for (int i = 0; i < 20; i++) {
+            Calls.append(channel, "fetcher", RECORD_BYTES);
+        }
+        Stopwatch time = Stopwatch.createStarted();
+
+        var stream = Calls.fetch(channel, "fetcher");
+
+        for (int i = 1; i <= 20; i++) {
+            assertThat(stream.read().getNext().getOffset()).isEqualTo(i);
+        }
+        assertThat(time.elapsed()).isGreaterThan(DELAY);
+    }
+
+    @Test
+    void connectionsOfAPrincipalShareItsRequests() throws Exception {
+        Credentials credentials = limited("asker", 0, 0, 10);
+        List<ManagedChannel> channels =
+                List.of(node.channel(credentials), node.channel(credentials));
+        Stopwatch time = Stopwatch.createStarted();
+
+        for (int i = 0; i < 20; i++) {
+            Calls.append(channels.get(i % 2), "asker", 1);
+        }
+
+        assertThat(time.elapsed()).isGreaterThan(DELAY);
+    }
+
+    @Test
+    @Provokes(LogError.QUOTA_EXCEEDED)
+    void refusesARequestThatWouldWaitLongerThanThirtySeconds() throws Exception {
+        ManagedChannel channel = node.channel(limited("debtor", 1000, 0, 0));
+        Calls.append(channel, "debtor", RECORD_BYTES);
+
+        assertThat(Calls.refusal(() -> Calls.append(channel, "debtor", 1)).error())
+                .isEqualTo(LogError.QUOTA_EXCEEDED);
+
+        node.admin()
+                .alterAccess(AccessChange.set(Quota.none(NamePattern.parse("token:debtor"))))
+                .join();
+        assertThat(Calls.append(channel, "debtor", 1).getPlaces(0).getOffset()).isEqualTo(1);
+    }
+}
