@@ -10,10 +10,14 @@ raft.listen: 127.0.0.1:9651       # other controllers
 http.listen: 127.0.0.1:9652       # /metrics, /healthz and /readyz
 
 # For a cluster, list the same controllers on every node, as id@host:raftPort:apiPort. Replace 127.0.0.1 above by an
-# address that the other nodes reach. There is no TLS and no authentication yet: every program that reaches the ports
-# can read, write and delete all data. insecure.listen confirms that only trusted machines reach them.
+# address that the other nodes reach. That needs certificates (docs/security.md). In a laboratory, insecure.listen: true
+# does instead: then every program that reaches the ports can read, write and delete all data.
 #
-# insecure.listen: true
+# tls.certificate: /etc/taffrail/node.pem
+# tls.key: /etc/taffrail/node.key
+# tls.ca: /etc/taffrail/ca.pem
+# security.nodes: cert:node
+# security.administrators: cert:admin
 # controllers:
 #   - 0@10.0.0.10:9651:9650
 #   - 1@10.0.0.11:9651:9650
