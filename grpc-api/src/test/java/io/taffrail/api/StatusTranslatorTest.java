@@ -68,7 +68,7 @@ class StatusTranslatorTest {
 
     @Test
     void theTableAboveIsWhole() {
-        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(31);
+        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(33);
     }
 
     @EveryReason

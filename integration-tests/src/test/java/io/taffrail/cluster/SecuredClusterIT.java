@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class SecuredClusterIT {
     @Test
-    void replicatesAndRunsGroupsForAClientWithRules(@TempDir Path folder) throws Exception {
+    void replicatesForAClientWithRules(@TempDir Path folder) throws Exception {
         DevAuthority authority = DevAuthority.create(folder);
         Credentials node = authority.issueNode("node");
         Path ca = node.tlsCa().orElseThrow();
@@ -38,26 +38,22 @@ class SecuredClusterIT {
                             Operator.arguments(
                                     List.of("acl", "add", "cert:app", "admin", "topic:orders"),
                                     tls));
-            new Operator(cluster)
-                    .done(
-                            Operator.arguments(
-                                    List.of("acl", "add", "cert:app", "read", "group:*"), tls));
+
             for (ClusterNode each : cluster.nodes()) {
                 new Operator(each.api().toString())
                         .done(
                                 Operator.arguments(
-                                        List.of("acl", "check", "cert:app", "read", "group:any"),
+                                        List.of("acl", "check", "cert:app", "read", "topic:orders"),
                                         tls));
             }
 
             try (Workload workload =
                     Workload.begin(
-                                    ClientSettings.of(cluster.bootstrap())
-                                            .withCredentials(authority.issueClient("app")),
-                                    id -> cluster.node(id).data(),
-                                    NewTopic.named("orders")
-                                            .withAssignments(List.of(List.of(0, 1), List.of(1, 0))))
-                            .withGroup()) {
+                            ClientSettings.of(cluster.bootstrap())
+                                    .withCredentials(authority.issueClient("app")),
+                            id -> cluster.node(id).data(),
+                            NewTopic.named("orders")
+                                    .withAssignments(List.of(List.of(0, 1), List.of(1, 0))))) {
                 assertThat(workload.judge()).isEmpty();
                 assertThat(workload.failures()).isEmpty();
             }

@@ -48,12 +48,13 @@ class SecurityGuideIT {
         }
         try (Workload secured =
                 work(
-                        "orders",
-                        Credentials.NONE
-                                .withCa(folder.resolve("trusted.pem"))
-                                .withCertificate(
-                                        folder.resolve("billing.pem"),
-                                        folder.resolve("billing.key")))) {
+                                "orders",
+                                Credentials.NONE
+                                        .withCa(folder.resolve("trusted.pem"))
+                                        .withCertificate(
+                                                folder.resolve("billing.pem"),
+                                                folder.resolve("billing.key")))
+                        .withGroup()) {
             shell.next("enforce");
             assertThat(shell.next("--profile billing"))
                     .contains(

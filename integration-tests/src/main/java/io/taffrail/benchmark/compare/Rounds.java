@@ -8,6 +8,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.LongSupplier;
 
 /** Repetition of a measurement until its figure has stopped improving. */
 final class Rounds {
@@ -28,20 +29,26 @@ final class Rounds {
      */
     static Map<Figure, Double> steady(Figure decisive, Callable<Map<Figure, Double>> round)
             throws Exception {
-        long endNanos = System.nanoTime() + AT_MOST.toNanos();
+        return steady(decisive, round, System::nanoTime);
+    }
+
+    static Map<Figure, Double> steady(
+            Figure decisive, Callable<Map<Figure, Double>> round, LongSupplier nanos)
+            throws Exception {
+        long endNanos = nanos.getAsLong() + AT_MOST.toNanos();
         List<Map<Figure, Double>> rounds = new ArrayList<>();
         double best = 0;
         int withoutGain = 0;
-        long gainNanos = System.nanoTime();
-        while ((withoutGain < MEASURED || System.nanoTime() - gainNanos < AT_LEAST.toNanos())
-                && System.nanoTime() < endNanos) {
+        long gainNanos = nanos.getAsLong();
+        while ((withoutGain < MEASURED || nanos.getAsLong() - gainNanos < AT_LEAST.toNanos())
+                && nanos.getAsLong() < endNanos) {
             Map<Figure, Double> figures = round.call();
             rounds.add(figures);
             double score = decisive.score(figures.get(decisive));
             withoutGain = score > best * GAIN ? 0 : withoutGain + 1;
             if (withoutGain == 0) {
                 best = score;
-                gainNanos = System.nanoTime();
+                gainNanos = nanos.getAsLong();
             }
         }
         return medians(rounds.subList(Math.max(0, rounds.size() - MEASURED), rounds.size()));

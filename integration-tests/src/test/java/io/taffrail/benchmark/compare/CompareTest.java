@@ -8,16 +8,28 @@ import java.io.IOException;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.DoubleStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CompareTest {
-    @Test
-    void roundsGoOnWhileTheirFigureRises() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"1000, 39", "750, 38"})
+    void roundsGoOnWhileTheirFigureRises(long roundMs, double result) throws Exception {
         Iterator<Double> rates =
-                List.of(10.0, 20.0, 19.0, 20.5, 40.0, 41.0, 38.0, 39.0, 99.0).iterator();
-        assertThat(Rounds.steady(Figure.MB_PER_S, () -> Map.of(Figure.MB_PER_S, rates.next())))
-                .containsEntry(Figure.MB_PER_S, 39.0);
+                List.of(10.0, 20.0, 19.0, 20.5, 40.0, 41.0, 38.0, 39.0, 37.0, 99.0).iterator();
+        AtomicLong nanos = new AtomicLong();
+        Callable<Map<Figure, Double>> round =
+                () -> {
+                    nanos.addAndGet(roundMs * 1_000_000);
+                    return Map.of(Figure.MB_PER_S, rates.next());
+                };
+
+        assertThat(Rounds.steady(Figure.MB_PER_S, round, nanos::get))
+                .containsEntry(Figure.MB_PER_S, result);
     }
 
     @Test
