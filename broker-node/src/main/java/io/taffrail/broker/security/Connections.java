@@ -16,7 +16,6 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -67,6 +66,7 @@ final class Connections {
 
     Link open(Channel channel) {
         Link link = new Link(channel);
+        channel.pipeline().addFirst(link.input);
         link.slowDown(link.limits().connections);
         link.deadline = link.later(PATIENCE.toNanos(), () -> TransportMemory.abort(channel));
         channel.closeFuture().addListener(closed -> link.deadline.cancel(false));
@@ -78,7 +78,7 @@ final class Connections {
         private final Channel channel;
         private final InetSocketAddress address;
         private Future<?> deadline; // set by open
-        private Future<?> pause = CompletableFuture.completedFuture(null);
+        private final PausableInput input = new PausableInput();
         private Optional<Caller> own = Optional.empty();
 
         private Link(Channel channel) {
@@ -132,9 +132,7 @@ final class Connections {
                 limit.take(1, now);
             }
             if (debt > 0) {
-                channel.config().setAutoRead(false);
-                pause.cancel(false);
-                pause = later(debt, () -> channel.config().setAutoRead(true));
+                input.pause(debt);
             }
         }
     }

@@ -72,12 +72,13 @@ record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
             ByteBuf first = (ByteBuf) message;
+            ChannelHandlerContext before = context.pipeline().context(TransportMemory.class);
             if (first.getByte(first.readerIndex()) == TlsContexts.HANDSHAKE) {
                 beginTls(security.orElseThrow(), context.pipeline());
             } else {
                 continueWith(InternalProtocolNegotiators.serverPlaintext(), context.pipeline());
             }
-            context.pipeline().fireChannelRead(first);
+            before.fireChannelRead(first); // the new handlers stand behind that one
         }
 
         private void beginTls(ApiSecurity secured, ChannelPipeline pipeline) {

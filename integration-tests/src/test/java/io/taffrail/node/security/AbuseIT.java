@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.common.base.Stopwatch;
+import io.grpc.ManagedChannel;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.NewRecord;
 import io.taffrail.client.Credentials;
+import io.taffrail.model.LogError;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
@@ -139,6 +142,24 @@ class AbuseIT {
         Deadline.await(
                 "a connection is accepted again",
                 () -> catchThrowable(() -> connect(rude).close()) == null);
+    }
+
+    @Test
+    @Tag("soak")
+    void slowsDownAnAddressThatIsRefusedOften(@TempDir Path folder) throws Exception {
+        try (SecuredNode own = SecuredNode.start(folder, NodeProcess.SHORT_LIVED)) {
+            ManagedChannel channel = own.channel(own.authority().issueClient("refused"));
+            Stopwatch time = Stopwatch.createStarted();
+
+            for (int i = 0; i < 1_500; i++) {
+                assertThat(Calls.refusal(() -> Calls.append(channel, "any", 3_000)).error())
+                        .isEqualTo(LogError.ACCESS_DENIED);
+            }
+
+            assertThat(time.elapsed())
+                    .as("1,000 at once, then 50 per second")
+                    .isGreaterThan(Duration.ofMillis(9_900));
+        }
     }
 
     @Test
