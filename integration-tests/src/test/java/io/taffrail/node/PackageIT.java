@@ -142,13 +142,15 @@ class PackageIT {
     @Test
     @Tag("soak")
     void serverLoadsItsClassesFromTheCacheAfterTraining() throws IOException {
-        Command.of(home.resolve("bin/taffrail-train"))
+        Path plain = folder.resolve("plain"); // Java 17 caches no jar whose path has a space
+        Command.of("cp", "-R", home, plain).run().requireDone();
+        Command.of(plain.resolve("bin/taffrail-train"))
                 .with("JAVA_HOME", System.getProperty("java.home"))
                 .run()
                 .requireDone();
 
         assertThat(
-                        taffrail(home, "server", "--help")
+                        taffrail(plain, "server", "--help")
                                 .with("TAFFRAIL_JAVA_OPTS", "-Xlog:class+load")
                                 .run()
                                 .requireDone())
