@@ -107,7 +107,8 @@ public final class ClientMemory {
         }
 
         void add(long change) {
-            if (count(change) > limitBytes() && change > 0) {
+            long total = count(change);
+            if (change > 0 && total > limitBytes()) {
                 makeRoom();
             }
         }

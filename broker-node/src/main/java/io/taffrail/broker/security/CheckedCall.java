@@ -183,19 +183,17 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
      * their delay would end sessions.
      */
     private void throttle(Q request, MessageLite message, boolean namesResources) {
-        boolean writes = counts(Throttle.Rate.BYTES_IN);
+        boolean waitsForBytes = first || counts(Throttle.Rate.BYTES_IN);
+        if (!waitsForBytes && !namesResources) {
+            pass(request, message);
+            return;
+        }
+        Optional<Throttle.Rate> rate = waitsForBytes ? access.bytes() : Optional.empty();
         int bytes =
                 request instanceof ParsedRequest own ? own.bytes() : message.getSerializedSize();
         long nanos;
         try {
-            nanos =
-                    first || writes || namesResources
-                            ? accounts.of(caller)
-                                    .throttle()
-                                    .admit(
-                                            first || writes ? access.bytes() : Optional.empty(),
-                                            bytes)
-                            : 0;
+            nanos = accounts.of(caller).throttle().admit(rate, bytes);
         } catch (RefusedException e) {
             refuse(e.failure());
             return;
