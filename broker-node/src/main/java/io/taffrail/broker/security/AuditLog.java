@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One JSON line for each administrative change and each refusal. Its own thread writes them, so no
- * method blocks. Thread-safe.
+ * Log with a JSON line for each administrative change and each refusal. Its own thread writes them,
+ * so no method blocks. Thread-safe.
  */
 final class AuditLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);

@@ -73,7 +73,7 @@ final class Connections {
         return link;
     }
 
-    /** One connection. Belongs to its event loop. */
+    /** State of a connection. Belongs to its event loop. */
     final class Link {
         private final Channel channel;
         private final InetSocketAddress address;

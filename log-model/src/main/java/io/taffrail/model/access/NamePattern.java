@@ -3,7 +3,10 @@ package io.taffrail.model.access;
 
 import java.util.List;
 
-/** One name, or all names with a prefix. A prefix is written with a {@code *} at its end. */
+/**
+ * Pattern that matches an exact name, or all names with a prefix. A prefix is written with a {@code
+ * *} at its end.
+ */
 public record NamePattern(String text, boolean prefix) implements Comparable<NamePattern> {
     /** Matches every name. */
     public static final NamePattern ALL = new NamePattern("", true);
