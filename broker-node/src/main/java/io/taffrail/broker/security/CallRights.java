@@ -7,20 +7,25 @@ import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.access.Rights;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Rights of the caller, for handlers that list things. Thread-safe.
+ * Identity and rights of the caller, for handlers that list things or give out ids. Thread-safe.
  *
+ * @param principal proven name of the client; empty on a node without security, and if the caller
+ *     is another node, which has checked its client itself
  * @param rights returns the rights at present
  * @param onDenial receives a permission that the caller asked for by name and lacks, for the audit
  *     log
  */
-public record CallRights(Supplier<Rights> rights, Consumer<Permission> onDenial) {
+public record CallRights(
+        Optional<String> principal, Supplier<Rights> rights, Consumer<Permission> onDenial) {
     static final Context.Key<CallRights> KEY =
             Context.keyWithDefault(
-                    "taffrail-rights", new CallRights(() -> Rights.ALL, denied -> {}));
+                    "taffrail-rights",
+                    new CallRights(Optional.empty(), () -> Rights.ALL, denied -> {}));
 
     /**
      * Returns those of the call that this thread handles. A node without security gives all rights.

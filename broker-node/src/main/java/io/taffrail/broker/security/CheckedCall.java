@@ -94,6 +94,9 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         onEnd = whenEnded;
         CallRights rights =
                 new CallRights(
+                        accounts.isNode(caller)
+                                ? Optional.empty()
+                                : Optional.of(caller.principal()),
                         this::rights,
                         missing -> link.loop().execute(() -> report(caller.lacks(missing))));
         handler =
