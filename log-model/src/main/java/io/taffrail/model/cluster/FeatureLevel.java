@@ -26,7 +26,7 @@ public final class FeatureLevel {
     public static final int ACCESS = 2;
 
     /** Highest level that this software supports. */
-    public static final int MAX = 2;
+    public static final int MAX = 3;
 
     private FeatureLevel() {}
 }

@@ -44,7 +44,7 @@ class FeatureLevelTest {
                         .map(LogFailure::message)
                         .orElseThrow();
         assertThat(refusal)
-                .contains("these nodes do not support feature level 2")
+                .contains("these nodes do not support feature level " + FeatureLevel.MAX)
                 .contains(
                         ": node 2 (version released, feature level 1), node 3 (version unknown,"
                                 + " feature level 1). Upgrade them");
@@ -64,7 +64,7 @@ class FeatureLevelTest {
         history.apply(new Command.UnregisterBroker(1));
         raise();
         assertThat(history.releasedBroker(2).refusal().map(LogFailure::message).orElseThrow())
-                .contains("the cluster is at feature level 2")
+                .contains("the cluster is at feature level " + FeatureLevel.MAX)
                 .contains("supports only 1 to 1: start a newer version of Taffrail on this node");
         assertThat(history.state().image().broker(2)).isEmpty();
     }
