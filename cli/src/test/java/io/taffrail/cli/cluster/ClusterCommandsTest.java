@@ -63,7 +63,7 @@ class ClusterCommandsTest {
     void finalizesAnUpgrade() throws IOException {
         assertThat(run("cluster", "describe").out())
                 .contains(
-                        "feature level 1\nfeature level 2 is possible when all nodes are upgraded");
+                        "feature level 1\nfeature level 3 is possible when all nodes are upgraded");
         assertThat(run("cluster", "finalize", "--dry-run").err())
                 .isEqualTo("dry run: all nodes support feature level 2\n");
         assertThat(run("cluster", "finalize").err())
