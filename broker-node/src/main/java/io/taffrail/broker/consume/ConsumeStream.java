@@ -10,7 +10,7 @@ import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Joined;
-import io.taffrail.broker.coordinator.GroupAccess;
+import io.taffrail.broker.coordinator.Caller;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamHandler;
@@ -45,10 +45,10 @@ final class ConsumeStream
     private ConsumeStream(
             ConsumeEnvironment environment,
             ServerStream<ConsumeRequest, StreamResponse> stream,
-            String address) {
+            Caller caller) {
         this.environment = environment;
         this.stream = stream;
-        this.member = new GroupMember(environment, stream, address, this);
+        this.member = new GroupMember(environment, stream, caller, this);
     }
 
     /** Starts to serve a call. */
@@ -57,7 +57,7 @@ final class ConsumeStream
         ServerStream<ConsumeRequest, StreamResponse> stream =
                 new ServerStream<>(call, environment.fallback(), environment.timer());
 
-        return stream.serve(new ConsumeStream(environment, stream, GroupAccess.address(call)));
+        return stream.serve(new ConsumeStream(environment, stream, Caller.of(call)));
     }
 
     // Requests

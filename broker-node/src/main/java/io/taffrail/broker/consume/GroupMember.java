@@ -11,6 +11,7 @@ import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Joined;
 import io.taffrail.api.v1.Membership;
+import io.taffrail.broker.coordinator.Caller;
 import io.taffrail.broker.coordinator.GroupAccess;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
 import io.taffrail.broker.stream.ServerStream;
@@ -60,7 +61,7 @@ final class GroupMember implements GroupAccess.Listener {
 
     private final ConsumeEnvironment environment;
     private final ServerStream<?, ?> stream;
-    private final String address;
+    private final Caller caller;
     private final Owner owner;
     private final MemberState state = new MemberState();
     private Membership membership;
@@ -70,13 +71,10 @@ final class GroupMember implements GroupAccess.Listener {
     private boolean committing;
 
     GroupMember(
-            ConsumeEnvironment environment,
-            ServerStream<?, ?> stream,
-            String address,
-            Owner owner) {
+            ConsumeEnvironment environment, ServerStream<?, ?> stream, Caller caller, Owner owner) {
         this.environment = environment;
         this.stream = stream;
-        this.address = address;
+        this.caller = caller;
         this.owner = owner;
     }
 
@@ -112,7 +110,7 @@ final class GroupMember implements GroupAccess.Listener {
                         .groups()
                         .join(
                                 JoinRequest.newBuilder().setOpen(terms).build(),
-                                address,
+                                caller,
                                 this,
                                 stream.callbacks());
     }
@@ -211,7 +209,7 @@ final class GroupMember implements GroupAccess.Listener {
         var unused =
                 environment
                         .groups()
-                        .commit(request)
+                        .commit(request, caller.principal())
                         .whenComplete(
                                 (response, thrown) ->
                                         stream.later(() -> committed(sent, response, thrown)));

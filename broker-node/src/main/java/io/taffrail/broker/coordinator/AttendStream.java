@@ -37,7 +37,9 @@ final class AttendStream implements StreamHandler<AttendRequest>, GroupAccess.Li
 
     @Override
     public void onRequest(AttendRequest request) {
-        if (link.isPresent()) {
+        if (request.getDismissed()) {
+            link.ifPresent(MemberLink::dismiss);
+        } else if (link.isPresent()) {
             link.get().send(request.getRequest());
         } else {
             RoutedLink routed = new RoutedLink();
@@ -47,6 +49,8 @@ final class AttendStream implements StreamHandler<AttendRequest>, GroupAccess.Li
     }
 
     private void connect(AttendRequest first, RoutedLink routed) {
+        Caller caller =
+                new Caller(first.getAddress(), GroupTranslator.unlessEmpty(first.getPrincipal()));
         var unused =
                 partitions
                         .find(
@@ -61,7 +65,7 @@ final class AttendStream implements StreamHandler<AttendRequest>, GroupAccess.Li
                                         routed.connect(
                                                 coordinator.join(
                                                         first.getRequest(),
-                                                        first.getAddress(),
+                                                        caller,
                                                         new MemberStream(
                                                                 this, stream.callbacks())));
                                     } else {

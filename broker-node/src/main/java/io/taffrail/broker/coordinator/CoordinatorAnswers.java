@@ -51,7 +51,10 @@ final class CoordinatorAnswers {
         AskCoordinatorResponse.Builder response = AskCoordinatorResponse.newBuilder();
         return switch (request.getRequestCase()) {
             case COMMIT ->
-                    commit(coordinator, request.getCommit())
+                    commit(
+                                    coordinator,
+                                    request.getCommit(),
+                                    GroupTranslator.unlessEmpty(request.getPrincipal()))
                             .thenApply(answer -> response.setCommit(answer).build());
             case LIST ->
                     coordinator
@@ -87,10 +90,10 @@ final class CoordinatorAnswers {
     // Commits
 
     private CompletableFuture<CommitResponse> commit(
-            GroupCoordinator coordinator, CommitRequest request) {
+            GroupCoordinator coordinator, CommitRequest request, Optional<String> principal) {
         MetadataImage image = cluster.image();
         if (request.getPositionsList().stream().allMatch(each -> isKnown(each, image))) {
-            return commit(coordinator, request, image, unknownTopic());
+            return commit(coordinator, request, principal, image, unknownTopic());
         }
         return cluster.confirmed(CONFIRMATION)
                 .thenCompose(
@@ -98,6 +101,7 @@ final class CoordinatorAnswers {
                                 commit(
                                         coordinator,
                                         request,
+                                        principal,
                                         cluster.image(),
                                         confirmed.isPresent() ? unknownTopic() : unconfirmed()));
     }
@@ -133,6 +137,7 @@ final class CoordinatorAnswers {
     private static CompletableFuture<CommitResponse> commit(
             GroupCoordinator coordinator,
             CommitRequest request,
+            Optional<String> principal,
             MetadataImage image,
             LogFailure otherwise) {
         List<Progress> known = new ArrayList<>();
@@ -142,7 +147,7 @@ final class CoordinatorAnswers {
             }
         }
         return coordinator
-                .ask(new Event.Commit(request.getGroupId(), known))
+                .ask(new Event.Commit(request.getGroupId(), known, principal))
                 .thenCompose(CoordinatorAnswers::orFail)
                 .thenApply(
                         reply -> {

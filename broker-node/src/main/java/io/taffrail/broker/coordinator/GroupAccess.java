@@ -2,14 +2,11 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
-import io.grpc.Grpc;
-import io.grpc.ServerCall;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
-import java.net.InetSocketAddress;
-import java.net.SocketAddress;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -24,18 +21,19 @@ public interface GroupAccess {
      *
      * @param first request with {@code open}; an invalid one ends the link with INVALID_ARGUMENT,
      *     and fields named as in JoinRequest
-     * @param address network address of the client, {@code host:port}, for people
      * @param listener receives the coordinator's messages
      * @param callbacks runs the calls of {@code listener}; must run one task at a time, in order
      */
-    MemberLink join(JoinRequest first, String address, Listener listener, Executor callbacks);
+    MemberLink join(JoinRequest first, Caller caller, Listener listener, Executor callbacks);
 
     /**
      * Stores positions of a group. Completes once they are committed. Fails with a {@link
      * io.grpc.StatusRuntimeException}, for example with LEADER_UNKNOWN during a failover of the
      * coordinator; the caller may then send the request again.
+     *
+     * @param principal proven name of the client, if it has one (G17)
      */
-    CompletableFuture<CommitResponse> commit(CommitRequest request);
+    CompletableFuture<CommitResponse> commit(CommitRequest request, Optional<String> principal);
 
     /** Receiver of the coordinator's messages to one member. */
     interface Listener {
@@ -47,8 +45,7 @@ public interface GroupAccess {
 
         /**
          * Called when the coordinator has ended the membership or the stream, or when it was lost.
-         * No other call follows. Not called after {@link MemberLink#disconnect} and {@link
-         * MemberLink#abandon}.
+         * No other call follows. Not called after the member has ended its {@link MemberLink}.
          *
          * @param why OK after a request with {@code leave}. With the code UNAVAILABLE, the member
          *     may still own its partitions, and joins again with {@code owned}
@@ -75,13 +72,12 @@ public interface GroupAccess {
          * The member is then missing: its partitions stay reserved for the session timeout (G4).
          */
         void abandon();
-    }
 
-    /** Returns the address of the client as {@code host:port}, or an empty text. */
-    static String address(ServerCall<?, ?> call) {
-        SocketAddress client = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
-        return client instanceof InetSocketAddress inet
-                ? inet.getAddress().getHostAddress() + ":" + inet.getPort()
-                : "";
+        /**
+         * Ends the link because this broker has ended the client's stream and asked it to
+         * reconnect. The partitions stay reserved for at least the session timeout, and the member
+         * can return under its name without a grant to show (G11).
+         */
+        void dismiss();
     }
 }

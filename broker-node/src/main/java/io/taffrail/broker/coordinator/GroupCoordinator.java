@@ -151,16 +151,15 @@ final class GroupCoordinator {
      * Connects a member.
      *
      * @param first request whose {@code open} has the member's id
-     * @param address network address of the client, for people
      */
-    MemberLink join(JoinRequest first, String address, MemberStream stream) {
+    MemberLink join(JoinRequest first, Caller caller, MemberStream stream) {
         Link link = new Link(lastStream.incrementAndGet(), stream);
         Event.Opened opened =
                 new Event.Opened(
                         link.number,
                         first.getOpen().getGroupId(),
                         first.getOpen().getMemberId(),
-                        GroupTranslator.toModel(first.getOpen(), address),
+                        GroupTranslator.toModel(first.getOpen(), caller),
                         GroupTranslator.toModels(first.getOpen().getOwnedList()));
         environment.run(() -> open(opened, stream));
         if (first.getReleasedCount() > 0 || first.getLeave()) {
@@ -200,20 +199,25 @@ final class GroupCoordinator {
 
         @Override
         public void disconnect() {
-            end(false);
+            end(new Event.Ended(number, false));
         }
 
         @Override
         public void abandon() {
-            end(true);
+            end(new Event.Ended(number, true));
         }
 
-        private void end(boolean mayRun) {
+        @Override
+        public void dismiss() {
+            end(new Event.Dismissed(number));
+        }
+
+        private void end(Event how) {
             stream.close();
             environment.run(
                     () -> {
                         if (streams.remove(number) != null) {
-                            add(new Task(new Event.Ended(number, mayRun), Optional.empty()));
+                            add(how);
                         }
                     });
         }

@@ -5,6 +5,8 @@ import io.grpc.ServerMethodDefinition;
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
+import io.taffrail.api.v1.CommitRequest;
+import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DeleteGroupResponse;
 import io.taffrail.api.v1.DescribeGroupRequest;
@@ -59,7 +61,7 @@ final class GroupMethods {
     List<ServerMethodDefinition<?, ?>> definitions() {
         return List.of(
                 join(),
-                MethodDefinitions.unary(GroupServiceGrpc.getCommitMethod(), router::commit),
+                MethodDefinitions.unary(GroupServiceGrpc.getCommitMethod(), this::commit),
                 MethodDefinitions.unary(GroupServiceGrpc.getListGroupsMethod(), this::list),
                 MethodDefinitions.unary(GroupServiceGrpc.getDescribeGroupMethod(), this::describe),
                 MethodDefinitions.unary(
@@ -73,8 +75,12 @@ final class GroupMethods {
                 (call, headers) -> {
                     ServerStream<JoinRequest, JoinResponse> stream =
                             new ServerStream<>(call, fallback, timer);
-                    return stream.serve(new JoinStream(router, stream, GroupAccess.address(call)));
+                    return stream.serve(new JoinStream(router, stream, Caller.of(call)));
                 });
+    }
+
+    private CompletableFuture<CommitResponse> commit(CommitRequest request) {
+        return router.commit(request, CallRights.current().principal());
     }
 
     /** Asks all coordinators, because each knows only its own groups. */

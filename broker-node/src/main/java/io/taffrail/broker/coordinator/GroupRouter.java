@@ -20,6 +20,7 @@ import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.Partitions;
 import io.taffrail.model.RefusedException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -64,7 +65,7 @@ final class GroupRouter implements GroupAccess {
 
     @Override
     public MemberLink join(
-            JoinRequest first, String address, Listener listener, Executor callbacks) {
+            JoinRequest first, Caller caller, Listener listener, Executor callbacks) {
         RoutedLink link = new RoutedLink();
         try {
             GroupRules.checkFirst(first);
@@ -82,7 +83,7 @@ final class GroupRouter implements GroupAccess {
                                                 GroupTopic.query(
                                                         GroupTopic.partitionOf(
                                                                 first.getOpen().getGroupId()))))
-                        .thenCompose(found -> connect(found, request, address, listener, callbacks))
+                        .thenCompose(found -> connect(found, request, caller, listener, callbacks))
                         .whenComplete(
                                 (coordinator, thrown) -> {
                                     if (thrown == null) {
@@ -107,7 +108,7 @@ final class GroupRouter implements GroupAccess {
     private CompletableFuture<MemberLink> connect(
             PartitionLookup found,
             JoinRequest request,
-            String address,
+            Caller caller,
             Listener listener,
             Executor callbacks) {
         if (found instanceof PartitionLookup.Here here) {
@@ -117,12 +118,16 @@ final class GroupRouter implements GroupAccess {
                             coordinator ->
                                     coordinator.join(
                                             request,
-                                            address,
+                                            caller,
                                             new MemberStream(listener, callbacks)));
         }
         if (found instanceof PartitionLookup.Elsewhere leader) {
             AttendRequest first =
-                    AttendRequest.newBuilder().setAddress(address).setRequest(request).build();
+                    AttendRequest.newBuilder()
+                            .setAddress(caller.address())
+                            .setPrincipal(caller.principal().orElse(""))
+                            .setRequest(request)
+                            .build();
             return CompletableFuture.completedFuture(
                     new RemoteLink(
                             forwarding.attend(
@@ -146,6 +151,11 @@ final class GroupRouter implements GroupAccess {
         @Override
         public void abandon() {
             link.abandon();
+        }
+
+        @Override
+        public void dismiss() {
+            link.dismiss();
         }
     }
 
@@ -187,7 +197,8 @@ final class GroupRouter implements GroupAccess {
     // Single requests
 
     @Override
-    public CompletableFuture<CommitResponse> commit(CommitRequest request) {
+    public CompletableFuture<CommitResponse> commit(
+            CommitRequest request, Optional<String> principal) {
         try {
             GroupRules.check(request);
         } catch (RefusedException e) {
@@ -200,6 +211,7 @@ final class GroupRouter implements GroupAccess {
                                         GroupTopic.partitionOf(request.getGroupId()),
                                         AskCoordinatorRequest.newBuilder()
                                                 .setCommit(request)
+                                                .setPrincipal(principal.orElse(""))
                                                 .build()))
                 .thenApply(AskCoordinatorResponse::getCommit);
     }

@@ -18,6 +18,7 @@ import io.taffrail.broker.group.Terms;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeSet;
 
@@ -67,7 +68,7 @@ final class GroupTranslator {
         };
     }
 
-    static Terms toModel(Membership membership, String address) {
+    static Terms toModel(Membership membership, Caller caller) {
         return new Terms(
                 new TreeSet<>(membership.getTopicsList()),
                 orDefault(membership.getRejoinTimeoutMs(), USUAL_REJOIN_TIMEOUT_MS),
@@ -77,7 +78,13 @@ final class GroupTranslator {
                         ? Terms.Assignor.RANGE
                         : Terms.Assignor.UNIFORM,
                 membership.getClientId(),
-                address);
+                caller.address(),
+                caller.principal());
+    }
+
+    /** Returns the value of a field in which an empty text means none. */
+    static Optional<String> unlessEmpty(String text) {
+        return text.isEmpty() ? Optional.empty() : Optional.of(text);
     }
 
     private static int orDefault(int value, int defaultValue) {

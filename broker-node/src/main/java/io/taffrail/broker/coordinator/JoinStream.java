@@ -24,21 +24,21 @@ final class JoinStream implements StreamHandler<JoinRequest>, GroupAccess.Listen
 
     private final GroupAccess groups;
     private final ServerStream<JoinRequest, JoinResponse> stream;
-    private final String address;
+    private final Caller caller;
     private Optional<MemberLink> link = Optional.empty();
     private boolean leaves;
 
-    JoinStream(GroupAccess groups, ServerStream<JoinRequest, JoinResponse> stream, String address) {
+    JoinStream(GroupAccess groups, ServerStream<JoinRequest, JoinResponse> stream, Caller caller) {
         this.groups = groups;
         this.stream = stream;
-        this.address = address;
+        this.caller = caller;
     }
 
     @Override
     public void onRequest(JoinRequest request) {
         leaves |= request.getLeave();
         if (link.isEmpty()) {
-            link = Optional.of(groups.join(request, address, this, stream.callbacks()));
+            link = Optional.of(groups.join(request, caller, this, stream.callbacks()));
             return;
         }
         try {

@@ -46,6 +46,12 @@ final class RoutedLink implements MemberLink {
         pass(MemberLink::abandon);
     }
 
+    @Override
+    public synchronized void dismiss() {
+        over = true;
+        pass(MemberLink::dismiss);
+    }
+
     private synchronized void pass(Consumer<MemberLink> call) {
         if (coordinator.isPresent()) {
             call.accept(coordinator.get());

@@ -87,6 +87,14 @@ public final class AttendLink {
         }
     }
 
+    /** Reports that this broker has ended the client's stream. The listener is no longer called. */
+    public void dismiss() {
+        if (end()) {
+            call.sendMessage(AttendRequest.newBuilder().setDismissed(true).build());
+            call.halfClose();
+        }
+    }
+
     private void lost(LogFailure why) {
         if (end()) {
             call.cancel("the coordinator has changed", null);

@@ -42,6 +42,8 @@ public final class Coordinator {
             Memberships.heard(draft, heard);
         } else if (event instanceof Event.Ended ended) {
             Memberships.ended(draft, ended);
+        } else if (event instanceof Event.Dismissed dismissed) {
+            Memberships.dismissed(draft, dismissed);
         } else if (event instanceof Event.StartsFound found) {
             Starts.found(draft, found);
         } else if (event instanceof Event.MetadataChanged changed) {

@@ -35,8 +35,16 @@ public sealed interface Event {
      */
     record Ended(long stream, boolean mayRun) implements Event {}
 
-    /** A client stores positions. Answered with {@link Reply.Committed}. */
-    record Commit(String groupId, List<Progress> positions) implements Event {}
+    /** The member's broker ended its stream, and asked the client to open another one (G11). */
+    record Dismissed(long stream) implements Event {}
+
+    /**
+     * A client stores positions. Answered with {@link Reply.Committed}.
+     *
+     * @param principal proven name of the client, if it is known (G17)
+     */
+    record Commit(String groupId, List<Progress> positions, Optional<String> principal)
+            implements Event {}
 
     /**
      * The leaders answered a {@link StartQuery}, or did not answer in time.

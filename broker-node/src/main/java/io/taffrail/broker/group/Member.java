@@ -31,7 +31,7 @@ public record Member(
     public enum Presence {
         /** The member has an open stream. */
         CONNECTED,
-        /** The member's connection was closed. */
+        /** The member's connection was closed, or its broker has ended its stream. */
         DISCONNECTED,
         /**
          * The process may still run: the broker that forwarded its stream was lost, or this

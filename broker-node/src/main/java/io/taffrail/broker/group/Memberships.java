@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.ToLongFunction;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -196,23 +197,33 @@ final class Memberships {
     }
 
     static void ended(Draft draft, Event.Ended event) {
-        Optional<Seat> seat = draft.seat(event.stream());
+        if (event.mayRun()) {
+            away(draft, event.stream(), Presence.MISSING, terms -> draft.timeouts().sessionMs());
+        } else {
+            away(draft, event.stream(), Presence.DISCONNECTED, Terms::rejoinTimeoutMs);
+        }
+    }
+
+    /** Frees the member's name at once. Its partitions wait, because it may still process (G4). */
+    static void dismissed(Draft draft, Event.Dismissed event) {
+        away(
+                draft,
+                event.stream(),
+                Presence.DISCONNECTED,
+                terms -> Math.max(terms.rejoinTimeoutMs(), draft.timeouts().sessionMs()));
+    }
+
+    private static void away(
+            Draft draft, long stream, Presence how, ToLongFunction<Terms> reservedMs) {
+        Optional<Seat> seat = draft.seat(stream);
         if (seat.isEmpty()) {
             return;
         }
-        draft.leave(event.stream());
+        draft.leave(stream);
         Roster roster = draft.roster(seat.get().groupId());
         Member member = roster.member(seat.get().memberId()).orElseThrow();
-        long nowMs = draft.now().ms();
-        draft.put(
-                seat.get().groupId(),
-                roster.with(
-                        event.mayRun()
-                                ? member.away(
-                                        Presence.MISSING, nowMs + draft.timeouts().sessionMs())
-                                : member.away(
-                                        Presence.DISCONNECTED,
-                                        nowMs + member.terms().rejoinTimeoutMs())));
+        long removedMs = draft.now().ms() + reservedMs.applyAsLong(member.terms());
+        draft.put(seat.get().groupId(), roster.with(member.away(how, removedMs)));
     }
 
     /** Removes a member. Its partitions become free at their committed positions. */

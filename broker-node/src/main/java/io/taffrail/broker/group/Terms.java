@@ -2,6 +2,7 @@
 package io.taffrail.broker.group;
 
 import java.util.Collections;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -14,6 +15,7 @@ import java.util.TreeSet;
  * @param start where the group starts in topics for which it has no position
  * @param clientId label for people
  * @param address address of the client, for people
+ * @param principal proven name of the client, if it is known (G17)
  */
 public record Terms(
         SortedSet<String> topics,
@@ -22,14 +24,16 @@ public record Terms(
         GroupStart start,
         Assignor assignor,
         String clientId,
-        String address) {
+        String address,
+        Optional<String> principal) {
     public Terms {
         topics = Collections.unmodifiableSortedSet(new TreeSet<>(topics));
     }
 
     /** Returns the terms of a member that a new coordinator knows only by its partitions. */
     static Terms unknown(SortedSet<String> topics) {
-        return new Terms(topics, 0, 0, GroupStart.EARLIEST, Assignor.UNIFORM, "", "");
+        return new Terms(
+                topics, 0, 0, GroupStart.EARLIEST, Assignor.UNIFORM, "", "", Optional.empty());
     }
 
     /** Strategy for assigning partitions to members. */

@@ -146,7 +146,7 @@ class GroupServiceTest {
                             JoinRequest.newBuilder()
                                     .setOpen(terms.setGroupId(GROUP).addTopics(TOPIC))
                                     .build(),
-                            "10.0.0.9:1234",
+                            new Caller("10.0.0.9:1234", Optional.empty()),
                             this,
                             thread);
         }
@@ -202,7 +202,9 @@ class GroupServiceTest {
         leader.holdCommits();
         Client client = new Client(Membership.newBuilder());
         CompletableFuture<CommitResponse> outside =
-                groups.commit(commit(GroupPosition.newBuilder().setTopic(TOPIC).build(), 5));
+                groups.commit(
+                        commit(GroupPosition.newBuilder().setTopic(TOPIC).build(), 5),
+                        Optional.empty());
         while (leader.logEndOffset() == 0) {
             Thread.sleep(1);
         }
@@ -224,7 +226,9 @@ class GroupServiceTest {
                                 .with("required", 2)));
         Client client = new Client(Membership.newBuilder());
         CompletableFuture<CommitResponse> refused =
-                groups.commit(commit(GroupPosition.newBuilder().setTopic(TOPIC).build(), 5));
+                groups.commit(
+                        commit(GroupPosition.newBuilder().setTopic(TOPIC).build(), 5),
+                        Optional.empty());
         assertThatThrownBy(() -> await(refused)).hasMessageContaining("one replica is missing");
 
         leader.refuseAppends(Optional.empty());
@@ -237,7 +241,11 @@ class GroupServiceTest {
         Client client = new Client(Membership.newBuilder());
         String memberId = client.next().getJoined().getMemberId();
         List<GroupPosition> owned = client.assigned(PARTITIONS);
-        assertThat(await(groups.commit(commit(owned.get(0), 7))).getResults(0).getCode()).isZero();
+        assertThat(
+                        await(groups.commit(commit(owned.get(0), 7), Optional.empty()))
+                                .getResults(0)
+                                .getCode())
+                .isZero();
 
         FakePartitionLeader former = leader;
         former.end(LogFailure.of(LogError.RECONNECT, "another broker leads"));
@@ -249,7 +257,11 @@ class GroupServiceTest {
         Client again = new Client(Membership.newBuilder().setMemberId(memberId).addAllOwned(owned));
         assertThat(again.next().hasChanges()).as("nothing is lost").isFalse();
         assertThat(leader.logEndOffset()).as("no write").isEqualTo(endOffset);
-        assertThat(await(groups.commit(commit(owned.get(0), 8))).getResults(0).getCode()).isZero();
+        assertThat(
+                        await(groups.commit(commit(owned.get(0), 8), Optional.empty()))
+                                .getResults(0)
+                                .getCode())
+                .isZero();
 
         Client other = new Client(Membership.newBuilder());
         assertThat(other.next().hasJoined()).isTrue();

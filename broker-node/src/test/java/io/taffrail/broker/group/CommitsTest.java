@@ -9,6 +9,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -70,7 +71,8 @@ class CommitsTest {
                 group.ask(
                         new Event.Commit(
                                 GroupDriver.GROUP,
-                                List.of(progress(orders, 77, at(5)), m.progress(orders, 6))));
+                                List.of(progress(orders, 77, at(5)), m.progress(orders, 6)),
+                                Optional.empty()));
         assertThat(((Reply.Committed) reply).results())
                 .satisfiesExactly(
                         lost ->

@@ -142,7 +142,8 @@ final class GroupDriver {
                 start,
                 Assignor.UNIFORM,
                 "test",
-                "127.0.0.1:1234");
+                "127.0.0.1:1234",
+                Optional.empty());
     }
 
     /** Releases the partitions that a member was asked to release, all at one position. */
@@ -175,7 +176,7 @@ final class GroupDriver {
     // Clients
 
     Optional<LogFailure> commit(Progress progress) {
-        decide(new Event.Commit(GROUP, List.of(progress)));
+        decide(new Event.Commit(GROUP, List.of(progress), Optional.empty()));
         return ((Reply.Committed) last.replies().get(0)).results().get(0);
     }
 

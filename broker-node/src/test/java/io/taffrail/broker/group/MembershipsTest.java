@@ -8,6 +8,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -153,7 +154,14 @@ class MembershipsTest {
     private static Terms withReleaseTimeout(int ms) {
         Terms usual = GroupDriver.terms(GroupStart.EARLIEST, "orders");
         return new Terms(
-                usual.topics(), 500, ms, usual.start(), usual.assignor(), "test", "host:1");
+                usual.topics(),
+                500,
+                ms,
+                usual.start(),
+                usual.assignor(),
+                "test",
+                "host:1",
+                Optional.empty());
     }
 
     @Test
@@ -271,5 +279,20 @@ class MembershipsTest {
         group.pass(1_000);
         assertThat(again.revoked).hasSize(3);
         assertThat(m.revoked).hasSize(2);
+    }
+
+    @Test
+    void aNamedMemberReturnsAfterItsBrokerEndedItsStream() {
+        group.topic("bills", 1);
+        Connection first = group.join("worker", "bills");
+        Connection other = group.join("~other", "bills");
+
+        group.decide(new Event.Dismissed(first.stream));
+        group.pass(GroupDriver.TIMEOUTS.sessionMs() - 100);
+        assertThat(other.owned).as("the first may still process").isEmpty();
+
+        Connection again = group.join("worker", "bills");
+        assertThat(again.joined).contains("worker");
+        assertThat(again.owned).hasSize(1);
     }
 }

@@ -100,7 +100,8 @@ final class BuggyCoordinator {
         if (event instanceof Event.Commit commit && bug == GroupBug.COMMITS_NOT_FENCED) {
             return new Event.Commit(
                     commit.groupId(),
-                    withPresentGrants(state, commit.groupId(), commit.positions()));
+                    withPresentGrants(state, commit.groupId(), commit.positions()),
+                    commit.principal());
         }
         if (event instanceof Event.Heard heard
                 && bug == GroupBug.RELEASE_WITHOUT_GRANT

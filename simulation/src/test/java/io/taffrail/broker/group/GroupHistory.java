@@ -207,7 +207,8 @@ final class GroupHistory {
                         start,
                         mixed && chance(50) ? Assignor.RANGE : Assignor.UNIFORM,
                         "",
-                        "");
+                        "",
+                        Optional.empty());
         processes.add(new GroupProcess(name, terms, nowMs));
     }
 
@@ -252,7 +253,7 @@ final class GroupHistory {
         while (!commits.isEmpty() && (!faults || chance(80))) {
             Progress commit = commits.remove(random.nextInt(commits.size()));
             if (coordinator.isPresent()) {
-                inbox.add(new Event.Commit(GROUP, List.of(commit)));
+                inbox.add(new Event.Commit(GROUP, List.of(commit), Optional.empty()));
             }
         }
     }
@@ -589,7 +590,9 @@ final class GroupHistory {
                 reset
                         ? new Event.Reset(GROUP, Map.of(partition, position), false)
                         : new Event.Commit(
-                                GROUP, List.of(new Progress("", partition, 0, position, ""))));
+                                GROUP,
+                                List.of(new Progress("", partition, 0, position, "")),
+                                Optional.empty()));
     }
 
     // Checks
