@@ -77,6 +77,11 @@ public enum LogError {
     UNKNOWN_PRODUCER(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "expected_sequence"),
     /** A newer instance of this producer has written. This one must stop. */
     PRODUCER_FENCED(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "expected_sequence"),
+    /**
+     * The batch's sequences were used before, and the broker cannot confirm that it was for the
+     * same records. Find out what is stored, and then call InitProducer.
+     */
+    SEQUENCE_ALREADY_USED(CanonicalCode.FAILED_PRECONDITION, MAYBE_WRITTEN, false),
     /** The batch breaks a rule of the format, and the message names the field. Fix the client. */
     INVALID_BATCH(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false, "limit"),
     /**

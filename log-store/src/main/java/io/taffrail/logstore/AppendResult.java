@@ -21,7 +21,7 @@ public sealed interface AppendResult {
     }
 
     /**
-     * The batch was already in the log. {@code stored} says where, if it is among the last 32
+     * The batch's records were stored before. {@code stored} says where, if it is among the last 32
      * batches of its producer (P23).
      */
     record Duplicate(Optional<SequenceCheck.Stored> stored) implements AppendResult {}

@@ -8,6 +8,7 @@ import io.taffrail.logstore.AppendResult.Duplicate;
 import io.taffrail.logstore.AppendResult.Rejected;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.producer.SequenceCheck;
+import io.taffrail.logstore.producer.SequencedBatch;
 import io.taffrail.logstore.segment.Segment.EntryHeader;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
@@ -16,16 +17,20 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.BatchValidator;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Append of the batches in one produce request. The expensive work, validation and checksums,
  * happens outside the log's lock. What depends on the log happens under the lock: checking
- * sequences, assigning offsets and stamping the headers.
+ * sequences, assigning offsets and stamping the headers. If that finds used sequences, nothing is
+ * written until {@link #checkRetries} has run and the batches are placed again.
  */
 final class LeaderAppend {
     private final TopicPartition partition;
@@ -36,10 +41,15 @@ final class LeaderAppend {
     private final List<AppendResult> results = new ArrayList<>();
     private final List<EntryHeader> headers = new ArrayList<>();
     private final List<ByteBuffer> buffers = new ArrayList<>();
+    private final List<Retry> unchecked = new ArrayList<>();
+    private Set<Integer> trueRetries = Set.of(); // indexes in valid
     private Optional<Rejected> invalid = Optional.empty();
     private int beforeFirstAppended;
     private long bytes;
     private long endOffset;
+
+    /** Batch with used sequences, and the last batches of its producer. */
+    private record Retry(int index, List<SequencedBatch> remembered) {}
 
     LeaderAppend(TopicPartition partition, int leaderEpoch, Clock clock) {
         this.partition = partition;
@@ -79,6 +89,9 @@ final class LeaderAppend {
                             RecordBatchLayout.sequenceAfter(
                                     batch.baseSequence(), batch.lastOffsetDelta()));
             if (check instanceof SequenceCheck.Duplicate duplicate) {
+                if (!trueRetries.contains(i)) {
+                    unchecked.add(new Retry(i, soFar.batchesOf(batch.producerId())));
+                }
                 results.add(new Duplicate(duplicate.stored()));
                 continue;
             }
@@ -97,6 +110,33 @@ final class LeaderAppend {
             }
         }
         invalid.ifPresent(results::add);
+    }
+
+    boolean hasUncheckedRetries() {
+        return !unchecked.isEmpty();
+    }
+
+    /**
+     * Compares the batches with used sequences with their originals, and undoes {@link #place}. The
+     * first one that is no true retry counts as invalid. May read the disk.
+     */
+    void checkRetries(PartitionLog log) throws IOException {
+        RetryCheck check = new RetryCheck(log, appendTimeMs);
+        trueRetries = new HashSet<>(trueRetries);
+        for (Retry retry : unchecked) {
+            Optional<LogFailure> refusal = check.refusal(valid.get(retry.index), retry.remembered);
+            if (refusal.isPresent()) {
+                invalid = refusal.map(Rejected::new);
+                valid.subList(retry.index, valid.size()).clear();
+                break;
+            }
+            trueRetries.add(retry.index);
+        }
+        unchecked.clear();
+        results.clear();
+        headers.clear();
+        buffers.clear();
+        bytes = 0;
     }
 
     /** Puts the name of the field into the message too, for users of the log without gRPC. */

@@ -73,7 +73,7 @@ final class LogWriter {
             return List.of(staleEpoch(append.leaderEpoch(), latestEpoch));
         }
         append.place(segments.endOffset(), producers, expectedBaseOffset);
-        if (append.isEmpty()) {
+        if (append.isEmpty() || append.hasUncheckedRetries()) {
             return append.results();
         }
         try {

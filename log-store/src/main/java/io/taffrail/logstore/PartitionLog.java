@@ -308,7 +308,13 @@ public final class PartitionLog implements AutoCloseable {
         LeaderAppend append =
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
         append.validate(batches, validator);
-        return changing(() -> writer.append(append, expectedBaseOffset));
+        while (true) {
+            List<AppendResult> results = changing(() -> writer.append(append, expectedBaseOffset));
+            if (!append.hasUncheckedRetries()) {
+                return results;
+            }
+            append.checkRetries(this); // may read the disk, so not under the lock
+        }
     }
 
     /** Appends one batch at the log end. */

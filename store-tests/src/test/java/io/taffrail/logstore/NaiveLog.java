@@ -60,7 +60,12 @@ final class NaiveLog {
     private record Roll(long offset, long nowMs) {}
 
     /** Rejection without its message. */
-    record Refused(LogError error, Map<String, String> metadata) {}
+    record Refused(LogError error, Map<String, String> metadata) {
+        /**
+         * Stands for both refusals of other records, whether the log still has the original or not.
+         */
+        static final Refused SEQUENCE_USED = new Refused(LogError.SEQUENCE_ALREADY_USED, Map.of());
+    }
 
     // Appending
 
@@ -133,10 +138,14 @@ final class NaiveLog {
             return Optional.empty();
         }
         int lastSequence = (batch.baseSequence() + batch.lastOffsetDelta()) & Integer.MAX_VALUE;
-        // Sequences are a circle of 2^31 numbers. The half before the last one is its past.
-        long behind = Math.floorMod((long) state.last().lastSequence() - lastSequence, 1L << 31);
-        if (behind <= 1L << 30) {
-            return Optional.of(new Duplicate(stored(state, batch.baseSequence(), lastSequence)));
+        if (state.covers(batch)) {
+            boolean same =
+                    state.originals().values().stream()
+                            .anyMatch(original -> original.records().equals(batch.records()));
+            return Optional.of(
+                    same
+                            ? new Duplicate(stored(state, batch.baseSequence(), lastSequence))
+                            : Refused.SEQUENCE_USED);
         }
         return refused(LogError.OUT_OF_ORDER_SEQUENCE, state.nextSequence());
     }
@@ -291,7 +300,7 @@ final class NaiveLog {
                                         .allMatch(numbered::contains));
     }
 
-    /** Decodes a snapshot, as {@code ProducerSnapshot} describes it. */
+    /** Decodes a snapshot as the builds do that know no blocks of checksums. */
     static Map<Long, Producers.State> decode(ByteBuffer snapshot) {
         ByteBuffer bytes = snapshot.slice().order(ByteOrder.LITTLE_ENDIAN);
         Map<Long, Producers.State> states = new TreeMap<>();
@@ -308,7 +317,9 @@ final class NaiveLog {
                         new Producers.Batch(
                                 bytes.getInt(), bytes.getInt(), bytes.getLong(), bytes.getLong()));
             }
-            states.put(id, new Producers.State(epoch, lastAppendTimeMs, List.copyOf(batches)));
+            states.put(
+                    id,
+                    new Producers.State(epoch, lastAppendTimeMs, List.copyOf(batches), Map.of()));
         }
         return states;
     }

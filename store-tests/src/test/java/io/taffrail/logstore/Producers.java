@@ -4,9 +4,12 @@ package io.taffrail.logstore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.producer.SequenceCheck;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.ProducedBatch;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -30,10 +33,27 @@ final class Producers {
         }
     }
 
-    /** State of one producer. */
-    record State(int epoch, long lastAppendTimeMs, List<Batch> batches) {
+    /**
+     * State of one producer.
+     *
+     * @param originals batches as they were produced, except those that came compacted or in a
+     *     snapshot
+     */
+    record State(
+            int epoch,
+            long lastAppendTimeMs,
+            List<Batch> batches,
+            Map<Batch, ProducedBatch> originals) {
         Batch last() {
             return batches.get(batches.size() - 1);
+        }
+
+        /** Returns whether the last sequence of a batch was used before. */
+        boolean covers(ProducedBatch batch) {
+            // Sequences are a circle of 2^31 numbers. The half before the last one is its past.
+            long behind =
+                    (long) last().lastSequence() - batch.baseSequence() - batch.lastOffsetDelta();
+            return batch.producerEpoch() == epoch && Math.floorMod(behind, 1L << 31) <= 1L << 30;
         }
 
         int nextSequence() {
@@ -56,8 +76,10 @@ final class Producers {
         }
         State known = states.get(entry.producerId());
         List<Batch> batches = new ArrayList<>();
+        Map<Batch, ProducedBatch> originals = new HashMap<>();
         if (known != null && known.epoch == entry.producerEpoch()) {
             batches.addAll(known.batches);
+            originals.putAll(known.originals);
         }
         batches.add(
                 new Batch(
@@ -65,13 +87,25 @@ final class Producers {
                         (int) (entry.lastOffset() - entry.baseOffset()),
                         entry.baseOffset(),
                         entry.appendTimeMs()));
+        if (entry.records().size() == entry.endOffset() - entry.baseOffset()) {
+            originals.put(batches.get(batches.size() - 1), produced(entry));
+        }
         int forgotten = Math.max(0, batches.size() - REMEMBERED_BATCHES);
         states.put(
                 entry.producerId(),
                 new State(
                         entry.producerEpoch(),
                         entry.appendTimeMs(),
-                        List.copyOf(batches.subList(forgotten, batches.size()))));
+                        List.copyOf(batches.subList(forgotten, batches.size())),
+                        originals));
+    }
+
+    private static ProducedBatch produced(Entry entry) {
+        try {
+            return ProducedBatch.fromEntry(entry.bytes());
+        } catch (RefusedException e) {
+            throw new AssertionError(e);
+        }
     }
 
     /**
@@ -88,12 +122,7 @@ final class Producers {
                 continue;
             }
             for (Batch batch : state.batches) {
-                SequenceCheck.Stored stored =
-                        new SequenceCheck.Stored(
-                                batch.baseOffset, batch.lastOffset(), batch.appendTimeMs);
-                assertThat(ask(log, id, state.epoch, batch.firstSequence, batch.offsetDelta + 1))
-                        .as("a retry of %s of producer %s", batch, id)
-                        .isEqualTo(new AppendResult.Duplicate(Optional.of(stored)));
+                checkRetry(log, id, state, batch);
             }
             assertThat(refusal(log, id, state.epoch, state.nextSequence() + 1))
                     .as("a gap in producer %s", id)
@@ -103,6 +132,26 @@ final class Producers {
             }
         }
         assertThat(log.logEndOffset()).isEqualTo(logEndOffset);
+    }
+
+    /** Retries a batch. If the model lacks its records, a refusal must name its offsets. */
+    private static void checkRetry(PartitionLog log, long id, State state, Batch batch)
+            throws IOException {
+        ProducedBatch original = state.originals.get(batch);
+        AppendResult result =
+                original == null
+                        ? ask(log, id, state.epoch, batch.firstSequence, batch.offsetDelta + 1)
+                        : log.appendAsLeader(original, log.latestEpoch().orElse(0));
+        if (original == null && result instanceof AppendResult.Rejected rejected) {
+            assertThat(rejected.message())
+                    .contains("offsets %d to %d,".formatted(batch.baseOffset, batch.lastOffset()));
+            return;
+        }
+        SequenceCheck.Stored stored =
+                new SequenceCheck.Stored(batch.baseOffset, batch.lastOffset(), batch.appendTimeMs);
+        assertThat(result)
+                .as("a retry of %s of producer %s", batch, id)
+                .isEqualTo(new AppendResult.Duplicate(Optional.of(stored)));
     }
 
     private static String refusal(PartitionLog log, long id, int epoch, int sequence)

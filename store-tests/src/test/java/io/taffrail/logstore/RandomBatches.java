@@ -8,6 +8,7 @@ import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -18,6 +19,7 @@ final class RandomBatches {
     private static final Compression[] CODECS = Compression.values();
     private static final int PRODUCERS = 6;
     private static final int KEYS = 12;
+    private static final int MAX_RECORDS = 12;
 
     private final Random random;
     private final boolean keyed;
@@ -52,6 +54,10 @@ final class RandomBatches {
                 numberSomehow(builder, states);
             }
             ProducedBatch batch = builder.build();
+            Producers.State state = states.get(batch.producerId());
+            if (state != null && state.covers(batch)) {
+                batch = retryOrOtherRecords(state, batch);
+            }
             if (random.nextInt(30) == 0) {
                 batch = broken(batch);
                 faults.put(i, LogError.INVALID_BATCH);
@@ -63,9 +69,33 @@ final class RandomBatches {
         return new Request(batches, faults);
     }
 
+    /**
+     * Returns a true retry, or other records that end at the same sequence as {@code used}. These
+     * are more than any stored batch has, so that even a log that knows only the bounds refuses
+     * them.
+     */
+    private static ProducedBatch retryOrOtherRecords(Producers.State state, ProducedBatch used) {
+        for (Producers.Batch batch : state.batches()) {
+            if (batch.firstSequence() == used.baseSequence()
+                    && state.originals().containsKey(batch)) {
+                return state.originals().get(batch);
+            }
+        }
+        int count = MAX_RECORDS + 1;
+        return SampleBatches.batch(
+                        Compression.NONE,
+                        used.baseTimestampMs(),
+                        Collections.nCopies(count, "k=other"))
+                .producer(
+                        used.producerId(),
+                        used.producerEpoch(),
+                        around(used.baseSequence() + used.recordCount() - count))
+                .build();
+    }
+
     private static boolean continues(Map<Long, Producers.State> states, ProducedBatch batch) {
         Producers.State state = states.get(batch.producerId());
-        return state == null
+        return (state == null || batch.producerEpoch() > state.epoch())
                 ? batch.baseSequence() == 0
                 : batch.producerEpoch() == state.epoch()
                         && batch.baseSequence() == state.nextSequence();
@@ -94,7 +124,7 @@ final class RandomBatches {
     }
 
     private RecordBatchBuilder records(long nowMs) {
-        int count = 1 + random.nextInt(random.nextInt(5) == 0 ? 12 : 3);
+        int count = 1 + random.nextInt(random.nextInt(5) == 0 ? MAX_RECORDS : 3);
         List<String> texts = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             texts.add(text());

@@ -138,6 +138,9 @@ final class TwinnedLog {
     }
 
     private static Object comparable(AppendResult result) {
+        if (result instanceof Rejected other && other.message().contains("was already used")) {
+            return NaiveLog.Refused.SEQUENCE_USED;
+        }
         return result instanceof Rejected rejected
                 ? new NaiveLog.Refused(rejected.error(), rejected.metadata())
                 : result;

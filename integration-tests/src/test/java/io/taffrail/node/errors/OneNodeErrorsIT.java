@@ -3,11 +3,14 @@ package io.taffrail.node.errors;
 
 import static io.taffrail.node.errors.PlainClient.append;
 import static io.taffrail.node.errors.PlainClient.refused;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.internal.v1.AlterPartitionRequest;
 import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
+import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
@@ -173,6 +176,26 @@ class OneNodeErrorsIT {
         refused(() -> appendAs(producer, topic, 2))
                 .is(LogError.OUT_OF_ORDER_SEQUENCE)
                 .with("expected_sequence", 1);
+    }
+
+    @Test
+    @Provokes(LogError.SEQUENCE_ALREADY_USED)
+    void otherRecordsUnderAUsedSequence() {
+        String topic = client.newTopic(Map.of());
+        long id = client.newProducer().getProducerId();
+        AppendRequest first = PlainClient.append(topic, "a").setProducerId(id).build();
+        AppendRequest other = PlainClient.append(topic, "b").setProducerId(id).build();
+        assertThat(client.log().append(first).getFailedCount()).isZero();
+        refused(() -> client.log().append(other))
+                .is(LogError.OUT_OF_ORDER_SEQUENCE)
+                .with("expected_sequence", 1)
+                .says("base_sequence");
+
+        DeleteRecordsRequest.Builder delete = DeleteRecordsRequest.newBuilder();
+        delete.addTargetsBuilder().setBeforeOffset(1).getPartitionBuilder().setTopic(topic);
+        var unused = client.admin().deleteRecords(delete.build());
+        assertThat(client.log().append(first).getPlaces(0).getDuplicate()).isTrue();
+        refused(() -> client.log().append(other)).is(LogError.SEQUENCE_ALREADY_USED);
     }
 
     @Test

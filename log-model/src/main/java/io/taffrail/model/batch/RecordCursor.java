@@ -454,6 +454,28 @@ public final class RecordCursor {
         return Collections.unmodifiableList(headers);
     }
 
+    /**
+     * Returns whether the record of another cursor has the same headers. Decodes one pair at a
+     * time, because a record may have millions.
+     */
+    public boolean hasSameHeaders(RecordCursor other) {
+        if (headerCount != other.headerCount) {
+            return false;
+        }
+        int at = headersPosition;
+        int otherAt = other.headersPosition;
+        for (int n = 0; n < headerCount; n++) {
+            int length = length(at + 1, recordEnd);
+            int otherLength = other.length(otherAt + 1, other.recordEnd);
+            at = varintEnd + length;
+            otherAt = other.varintEnd + otherLength;
+            if (!header(at - length, at).equals(other.header(otherAt - otherLength, otherAt))) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     private RecordHeader header(int from, int end) {
         int at = from;
         String key = "";

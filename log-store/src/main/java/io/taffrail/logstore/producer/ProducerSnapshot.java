@@ -22,13 +22,18 @@ import java.util.Map;
  * it.
  *
  * <pre>
- * 4  magic "TFPS"       4  version, 1       8  offset       4  number of producers
- * each: 8 producer id   4 epoch   8 last append time   4 number of batches
- *       each: 4 first sequence   4 offset delta   8 base offset   8 append time
+ * 4  magic "TFPS"       4  version, 1       8  offset       4  number of blocks
+ * for each producer, a block of checksums, which may be missing:
+ *     8 producer id   4 always -1   8 zero   4 number of batches
+ *     each: 4 crc32c   12 zero   8 base timestamp
+ * and then a block of state:
+ *     8 producer id   4 epoch   8 last append time   4 number of batches
+ *     each: 4 first sequence   4 offset delta   8 base offset   8 append time
  * 4  CRC-32C of everything before
  * </pre>
  *
- * Numbers are little-endian.
+ * Numbers are little-endian. Both blocks have the same shape, so that the checksums need no feature
+ * level: builds that do not know them keep only the last block of each id.
  */
 public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     public static final String SUFFIX = ".producers";
@@ -38,6 +43,7 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     private static final int FIXED_BYTES = 20;
     private static final int PRODUCER_BYTES = 24;
     private static final int BATCH_BYTES = 24;
+    private static final int CHECKSUMS = -1; // in place of an epoch
 
     /** Returns the snapshots in a directory, ordered by offset. */
     public static List<ProducerSnapshot> list(FileSystem files, Path directory) throws IOException {
@@ -92,20 +98,24 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     public static ByteBuffer encode(ProducerStates states, long offset) {
         int size = FIXED_BYTES + Integer.BYTES;
         for (ProducerState state : states.byId().values()) {
-            size += PRODUCER_BYTES + state.batches().size() * BATCH_BYTES;
+            size += 2 * (PRODUCER_BYTES + state.batches().size() * BATCH_BYTES);
         }
         ByteBuffer bytes = ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
-        bytes.putInt(MAGIC).putInt(VERSION).putLong(offset).putInt(states.size());
+        bytes.putInt(MAGIC).putInt(VERSION).putLong(offset).putInt(2 * states.size());
         states.byId().forEach((id, state) -> encode(bytes, id, state));
         return bytes.putInt(Checksum.of(bytes.duplicate().flip())).flip();
     }
 
     private static void encode(ByteBuffer bytes, long id, ProducerState state) {
+        bytes.putLong(id).putInt(CHECKSUMS).putLong(0).putInt(state.batches().size());
+        for (SequencedBatch batch : state.batches()) {
+            bytes.putInt(batch.crc32c()).putInt(0).putLong(0).putLong(batch.baseTimestampMs());
+        }
         bytes.putLong(id)
                 .putInt(state.epoch())
                 .putLong(state.lastAppendTimeMs())
                 .putInt(state.batches().size());
-        for (ProducerState.Batch batch : state.batches()) {
+        for (SequencedBatch batch : state.batches()) {
             bytes.putInt(batch.firstSequence()).putInt(batch.offsetDelta());
             bytes.putLong(batch.baseOffset()).putLong(batch.appendTimeMs());
         }
@@ -129,7 +139,15 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
             int count = bytes.getInt();
             Map<Long, ProducerState> byId = new HashMap<>();
             for (int i = 0; i < count; i++) {
-                byId.put(bytes.getLong(), decodeState(bytes));
+                ByteBuffer block = nextBlock(bytes);
+                ByteBuffer checksums = ByteBuffer.allocate(block.limit());
+                if (block.getInt(Long.BYTES) == CHECKSUMS) {
+                    checksums = block;
+                    block = nextBlock(bytes);
+                    i++;
+                    require(checksums.limit() == block.limit(), "its number of checksums");
+                }
+                byId.put(block.getLong(), decodeState(block, checksums));
             }
             require(bytes.position() == body, "its length");
             return new ProducerStates(byId);
@@ -138,16 +156,29 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
         }
     }
 
-    private static ProducerState decodeState(ByteBuffer bytes) {
-        int epoch = bytes.getInt();
-        long lastAppendTimeMs = bytes.getLong();
-        int count = bytes.getInt();
+    private static ByteBuffer nextBlock(ByteBuffer bytes) {
+        require(bytes.remaining() >= PRODUCER_BYTES, "its length");
+        int count = bytes.getInt(bytes.position() + PRODUCER_BYTES - Integer.BYTES);
         require(count > 0 && count <= ProducerState.REMEMBERED_BATCHES, "its number of batches");
-        List<ProducerState.Batch> batches = new ArrayList<>(count);
-        for (int i = 0; i < count; i++) {
+        byte[] block = new byte[PRODUCER_BYTES + count * BATCH_BYTES];
+        bytes.get(block);
+        return ByteBuffer.wrap(block).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    private static ProducerState decodeState(ByteBuffer block, ByteBuffer checksums) {
+        int epoch = block.getInt();
+        long lastAppendTimeMs = block.getLong();
+        List<SequencedBatch> batches = new ArrayList<>(block.getInt());
+        while (block.hasRemaining()) {
+            int at = block.position();
             batches.add(
-                    new ProducerState.Batch(
-                            bytes.getInt(), bytes.getInt(), bytes.getLong(), bytes.getLong()));
+                    new SequencedBatch(
+                            block.getInt(),
+                            block.getInt(),
+                            block.getLong(),
+                            block.getLong(),
+                            checksums.getInt(at),
+                            checksums.getLong(at + BATCH_BYTES - Long.BYTES)));
         }
         return new ProducerState(epoch, lastAppendTimeMs, batches);
     }

@@ -12,43 +12,26 @@ import java.util.Optional;
  * @param lastAppendTimeMs append time of the last batch, from which the state expires
  * @param batches at least one and at most {@link #REMEMBERED_BATCHES}, oldest first
  */
-record ProducerState(int epoch, long lastAppendTimeMs, List<Batch> batches) {
+record ProducerState(int epoch, long lastAppendTimeMs, List<SequencedBatch> batches) {
     /**
-     * Number of batches to remember. A client has at most this many unanswered batches in a
-     * partition, so it never retries an older one.
+     * Number of batches to remember. A client has at most this many unanswered requests in a
+     * partition, so it retries an older batch only if a request had several.
      */
     static final int REMEMBERED_BATCHES = 32;
 
-    /**
-     * Stored batch.
-     *
-     * @param firstSequence sequence of the first record
-     * @param offsetDelta last offset minus base offset; the sequences of the first and the last
-     *     record have the same distance
-     */
-    record Batch(int firstSequence, int offsetDelta, long baseOffset, long appendTimeMs) {
-        int lastSequence() {
-            return RecordBatchLayout.sequenceAfter(firstSequence, offsetDelta);
-        }
-
-        long lastOffset() {
-            return baseOffset + offsetDelta;
-        }
+    static ProducerState startingWith(int epoch, SequencedBatch batch) {
+        return new ProducerState(epoch, batch.appendTimeMs(), List.of(batch));
     }
 
-    static ProducerState startingWith(int epoch, Batch batch) {
-        return new ProducerState(epoch, batch.appendTimeMs, List.of(batch));
-    }
-
-    ProducerState plus(Batch batch) {
+    ProducerState plus(SequencedBatch batch) {
         int kept = Math.min(batches.size(), REMEMBERED_BATCHES - 1);
-        List<Batch> next = new ArrayList<>(kept + 1);
+        List<SequencedBatch> next = new ArrayList<>(kept + 1);
         next.addAll(batches.subList(batches.size() - kept, batches.size()));
         next.add(batch);
-        return new ProducerState(epoch, batch.appendTimeMs, next);
+        return new ProducerState(epoch, batch.appendTimeMs(), next);
     }
 
-    Batch last() {
+    SequencedBatch last() {
         return batches.get(batches.size() - 1);
     }
 
@@ -65,12 +48,12 @@ record ProducerState(int epoch, long lastAppendTimeMs, List<Batch> batches) {
         return ahead == 0 || ahead > Integer.MAX_VALUE / 2;
     }
 
-    Optional<Batch> remembered(int firstSequence, int lastSequence) {
+    Optional<SequencedBatch> remembered(int firstSequence, int lastSequence) {
         return batches.stream()
                 .filter(
                         batch ->
-                                batch.firstSequence == firstSequence
+                                batch.firstSequence() == firstSequence
                                         && batch.lastSequence() == lastSequence)
-                .findFirst();
+                .reduce((older, newer) -> newer);
     }
 }

@@ -5,7 +5,9 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 
@@ -92,6 +94,12 @@ public final class ProducerStates {
         return new SequenceCheck.Refused(error, expectedSequence);
     }
 
+    /** Returns the remembered batches of a producer's newest epoch, oldest first. */
+    public List<SequencedBatch> batchesOf(long producerId) {
+        ProducerState state = find(producerId);
+        return state == null ? List.of() : Collections.unmodifiableList(state.batches());
+    }
+
     /** Updates the state with an entry that is now in the log. */
     public void stored(ByteBuffer entry, int at) {
         long producerId = RecordBatchLayout.producerId(entry, at);
@@ -99,12 +107,7 @@ public final class ProducerStates {
             return;
         }
         int epoch = RecordBatchLayout.producerEpoch(entry, at);
-        ProducerState.Batch batch =
-                new ProducerState.Batch(
-                        RecordBatchLayout.baseSequence(entry, at),
-                        RecordBatchLayout.lastOffsetDelta(entry, at),
-                        RecordBatchLayout.baseOffset(entry, at),
-                        RecordBatchLayout.appendTimeMs(entry, at));
+        SequencedBatch batch = SequencedBatch.of(entry, at);
         ProducerState known = find(producerId);
         boolean continues = known != null && known.epoch() == epoch;
         byId.put(

@@ -10,8 +10,8 @@ public sealed interface SequenceCheck {
     record Next() implements SequenceCheck {}
 
     /**
-     * The batch was stored before. {@code stored} says where, if it is among the last 32 batches of
-     * its producer.
+     * The batch's sequences were used before, perhaps for other records. {@code stored} says where,
+     * if a remembered batch has the same sequences.
      */
     record Duplicate(Optional<Stored> stored) implements SequenceCheck {}
 
