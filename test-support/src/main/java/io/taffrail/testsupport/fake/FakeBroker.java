@@ -2,6 +2,7 @@
 package io.taffrail.testsupport.fake;
 
 import io.grpc.Server;
+import io.grpc.ServerInterceptors;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -71,7 +72,9 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
                     .permitKeepAliveTime(1, TimeUnit.SECONDS)
                     .addService(this)
                     .addService(cluster.admin())
-                    .addService(cluster.groups())
+                    .addService(
+                            ServerInterceptors.intercept(
+                                    cluster.groups(), new CutFromCoordinator(misdeeds)))
                     .intercept(new Hanging(misdeeds))
                     .build()
                     .start();
@@ -158,7 +161,7 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
     Opened opened(String topic, FakePartition partition) throws RefusedException {
         return Opened.newBuilder()
                 .setTopicId(partition.topicId().toString())
-                .setClusterId(FakeCluster.CLUSTER_ID)
+                .setClusterId(cluster.id())
                 .setLeaderId(id)
                 .setLeaderAddress(address)
                 .setLeaderEpoch(partition.leaderEpoch())

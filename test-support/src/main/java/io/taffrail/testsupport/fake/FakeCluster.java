@@ -18,6 +18,7 @@ import java.util.stream.Collectors;
 public final class FakeCluster implements AutoCloseable {
     public static final String CLUSTER_ID = "3a7e0d52-6a34-4f0e-9a5c-6f4d7b8f2a11";
 
+    private final String clusterId;
     private final BindableService admin;
     private final FakeGroups groups = new FakeGroups(this);
     private final Map<String, FakeTopic> topics = new TreeMap<>();
@@ -36,10 +37,20 @@ public final class FakeCluster implements AutoCloseable {
      * @param admin AdminService of every broker
      */
     public FakeCluster(int brokerCount, BindableService admin) {
+        this(CLUSTER_ID, brokerCount, admin);
+    }
+
+    /** Starts brokers of a cluster with another id than {@link #CLUSTER_ID}. */
+    public FakeCluster(String clusterId, int brokerCount, BindableService admin) {
+        this.clusterId = clusterId;
         this.admin = admin;
         for (int id = 0; id < brokerCount; id++) {
             brokers.put(id, new FakeBroker(id, this));
         }
+    }
+
+    String id() {
+        return clusterId;
     }
 
     BindableService admin() {
@@ -173,7 +184,7 @@ public final class FakeCluster implements AutoCloseable {
 
     synchronized WatchTopicsResponse metadata(List<String> names) {
         WatchTopicsResponse.Builder metadata =
-                WatchTopicsResponse.newBuilder().setClusterId(CLUSTER_ID);
+                WatchTopicsResponse.newBuilder().setClusterId(clusterId);
         metadata.getVersionBuilder().setTerm(1).setIndex(version);
         for (String name : names) {
             topic(name)

@@ -86,16 +86,22 @@ final class FakeFetchStream extends FakeStream<FetchRequest, FetchResponse> {
             throw new RefusedException(
                     LogFailure.of(LogError.UNKNOWN_TOPIC, "it was deleted and created again"));
         }
+        if (open.getStart().getPosition().getLeaderEpoch() > partition.leaderEpoch()) {
+            throw new RefusedException(
+                    LogFailure.of(LogError.UNKNOWN_TOPIC, "it never had this leader epoch"));
+        }
         long start = start(open.getStart(), partition);
         if (start < partition.logStartOffset() || start > partition.endOffset()) {
             throw new RefusedException(
                     LogFailure.of(
-                            LogError.OFFSET_OUT_OF_RANGE,
-                            "offset %d is outside of %d to %d"
-                                    .formatted(
-                                            start,
-                                            partition.logStartOffset(),
-                                            partition.endOffset())));
+                                    LogError.OFFSET_OUT_OF_RANGE,
+                                    "offset %d is outside of %d to %d"
+                                            .formatted(
+                                                    start,
+                                                    partition.logStartOffset(),
+                                                    partition.endOffset()))
+                            .with("log_start_offset", partition.logStartOffset())
+                            .with("high_watermark", partition.endOffset()));
         }
         Slot slot = new Slot(open, partition, start);
         slots.put(number, slot);
@@ -134,6 +140,11 @@ final class FakeFetchStream extends FakeStream<FetchRequest, FetchResponse> {
             if (RecordBatchLayout.endOffset(entry, 0) > slot.nextOffset) {
                 send(number, slot, entry);
             }
+        }
+        long end = slot.partition.endOffset();
+        if (!hasEnded() && slot.nextEntry == slot.partition.entryCount() && slot.nextOffset < end) {
+            slot.nextOffset = end; // behind a gap
+            answer(response(number, slot).build());
         }
         if (!hasEnded() && slot.isAtEnd()) {
             close(number, Status.getDefaultInstance());

@@ -173,7 +173,12 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     /** Sets the position of a partition, as an operator does. Its owner gets a new grant. */
-    public synchronized void reset(String topic, int partition, long offset) {
+    public void reset(String topic, int partition, long offset) {
+        reset(topic, partition, new LogPosition(offset, OptionalInt.empty()));
+    }
+
+    /** Sets a position that may have a leader epoch, without checking it. */
+    public synchronized void reset(String topic, int partition, LogPosition to) {
         claims.forEach(
                 (each, claim) -> {
                     if (!each.topic().equals(topic) || each.partition() != partition) {
@@ -183,7 +188,7 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                             AssignmentChanges.newBuilder().addLost(position(each, claim));
                     claim.grant = ++lastGrant;
                     claim.revoked = false;
-                    claim.position = new LogPosition(offset, OptionalInt.empty());
+                    claim.position = to;
                     changes.addAssigned(position(each, claim));
                     if (members.containsKey(claim.owner)) {
                         members.get(claim.owner)

@@ -93,6 +93,16 @@ public final class FakePartition {
         logStartOffset = Math.max(logStartOffset, offset);
     }
 
+    /** Adds offsets without records at the end, as compaction leaves them. */
+    public synchronized void addGap(int offsetCount) {
+        endOffset += offsetCount;
+    }
+
+    /** Counts the first sequences of a producer id as used, as if another writer had sent them. */
+    public synchronized void useSequences(long producerId, int count) {
+        producers.put(producerId, new Last(0, count - 1));
+    }
+
     public synchronized void forgetProducers() {
         producers.clear();
     }

@@ -36,6 +36,12 @@ public final class Misdeeds {
      */
     public volatile boolean tellsNoNews;
 
+    /**
+     * True while the broker refuses the calls of groups, as if it could not reach their
+     * coordinator.
+     */
+    public volatile boolean reachesNoCoordinator;
+
     Misdeeds() {}
 
     /** Counts one fault down. Returns whether it must happen. */
