@@ -22,14 +22,19 @@ public interface Producer extends AutoCloseable {
      * @return the position of the record, once it is acknowledged. Fails with a {@link
      *     TaffrailException}; {@link TaffrailException#maybeStored} says whether the record may be
      *     stored nevertheless. The future completes on the producer's own thread, so code that runs
-     *     then must not block. Cancelling it does not stop the record from being sent.
+     *     then must not block: there, a full buffer fails a record at once, and waiting for a
+     *     record throws {@link IllegalStateException}. Cancelling it does not stop the record from
+     *     being sent.
      * @throws IllegalStateException if the producer is closed
      */
     CompletableFuture<RecordMetadata> send(ProducerRecord record);
 
     /**
      * Sends all queued records without lingering, and waits until each one is acknowledged or has
-     * failed. Does not throw if records failed: check the futures that {@link #send} returned.
+     * failed. Does not throw if records failed: check the futures that {@link #send} returned. An
+     * interrupt does not end the wait. Returns at once if the producer is closed.
+     *
+     * @throws IllegalStateException in the callback of a record
      */
     void flush();
 
@@ -52,10 +57,16 @@ public interface Producer extends AutoCloseable {
     int partitionCount(String topic);
 
     /**
-     * Stops accepting records, and waits until each queued one is acknowledged or has failed.
+     * Stops accepting records, and waits until each queued one is acknowledged or has failed. Also
+     * waits on a thread that was interrupted before. A new interrupt ends the wait as the timeout
+     * does. Has no effect if the producer is closed.
      *
      * @param timeout maximum time to wait. Records that are not acknowledged by then fail, although
      *     they may be stored.
+     * @throws TaffrailException if a record failed that was still waiting. The producer is closed
+     *     nevertheless. Only their futures report records that failed before this call.
+     * @throws IllegalStateException in the callback of a record, unless the timeout is zero. The
+     *     producer stays open.
      */
     void close(Duration timeout);
 

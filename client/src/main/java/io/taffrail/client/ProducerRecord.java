@@ -6,6 +6,7 @@ import io.taffrail.model.batch.RecordHeader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
@@ -72,8 +73,15 @@ public final class ProducerRecord {
         return new ProducerRecord(topic, OptionalInt.of(number), key, value, headers, timestampMs);
     }
 
-    /** Returns a copy of this record with an additional header. */
+    /**
+     * Returns a copy of this record with an additional header. Its value may be empty, but not
+     * null.
+     */
     public ProducerRecord withHeader(String name, byte[] headerValue) {
+        Objects.requireNonNull(name, "the name of a header is null");
+        Objects.requireNonNull(
+                headerValue,
+                () -> "the value of header '" + name + "' is null; use an empty array");
         List<RecordHeader> more = new ArrayList<>(headers);
         more.add(RecordHeader.of(name, headerValue));
         return withHeaders(more);

@@ -10,7 +10,9 @@ import io.taffrail.client.produce.TracedProducer;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.CodecUnavailableException;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class TaffrailClient implements AutoCloseable {
     private final Connection connection;
     private final Admin admin;
-    private final Set<Producer> producers = ConcurrentHashMap.newKeySet();
+    private final Set<StreamingProducer> producers = ConcurrentHashMap.newKeySet();
     private final Set<Consumer> consumers = ConcurrentHashMap.newKeySet();
     private final Set<GroupConsumer> groupConsumers = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
@@ -75,12 +77,11 @@ public final class TaffrailClient implements AutoCloseable {
                     e.getMessage(), null, "FAILED_PRECONDITION", Map.of(), false, e);
         }
         Closing closing = new Closing();
-        Producer producer =
-                TracedProducer.traced(
-                        new StreamingProducer(settings, connection, Clock.SYSTEM, closing));
+        StreamingProducer producer =
+                new StreamingProducer(settings, connection, Clock.SYSTEM, closing);
         closing.then = () -> producers.remove(producer);
         producers.add(producer);
-        return producer;
+        return TracedProducer.traced(producer);
     }
 
     public Consumer newConsumer() {
@@ -130,7 +131,8 @@ public final class TaffrailClient implements AutoCloseable {
     }
 
     /**
-     * Waits for the result of a call, such as {@link Producer#send} or one of {@link Admin}.
+     * Waits for the result of a call, such as {@link Producer#send} or one of {@link Admin}. An
+     * interrupt does not end the wait, because each call has its own time limit.
      *
      * @throws TaffrailException if the call failed
      */
@@ -154,14 +156,40 @@ public final class TaffrailClient implements AutoCloseable {
     /**
      * Closes the producers, which first wait for their unacknowledged records, and then the
      * consumers and the connections.
+     *
+     * @throws TaffrailException if records failed; see {@link Producer#close(java.time.Duration)}.
+     *     Everything is closed nevertheless.
+     * @throws IllegalStateException in the callback of a record. The client stays open.
      */
     @Override
     public void close() {
+        producers.forEach(StreamingProducer::requireMayWaitForClose);
         closed = true;
-        producers.forEach(Producer::close);
-        groupConsumers.forEach(GroupConsumer::close);
-        consumers.forEach(Consumer::close);
-        connection.close();
+        List<Runnable> steps = new ArrayList<>();
+        producers.forEach(each -> steps.add(each::close));
+        groupConsumers.forEach(each -> steps.add(each::close));
+        consumers.forEach(each -> steps.add(each::close));
+        steps.add(connection::close);
+        runAll(steps);
+    }
+
+    /** Runs every step, and then throws the first exception, with later ones as suppressed. */
+    private static void runAll(List<Runnable> steps) {
+        RuntimeException first = null;
+        for (Runnable step : steps) {
+            try {
+                step.run();
+            } catch (RuntimeException e) {
+                if (first == null) {
+                    first = e;
+                } else if (!first.equals(e)) {
+                    first.addSuppressed(e);
+                }
+            }
+        }
+        if (first != null) {
+            throw first;
+        }
     }
 
     /**

@@ -484,7 +484,8 @@ class ProducerTest {
         Producer producer = client.newProducer(QUICK);
         var sent = producer.send(record(0));
 
-        producer.close(Duration.ofMillis(100));
+        assertThatThrownBy(() -> producer.close(Duration.ofMillis(100)))
+                .hasMessageContaining("1 record failed");
 
         assertThat(sent)
                 .failsWithin(Duration.ofSeconds(60))

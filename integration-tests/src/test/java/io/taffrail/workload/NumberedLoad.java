@@ -131,6 +131,7 @@ public final class NumberedLoad implements AutoCloseable {
     public void close() {
         stopping = true;
         Deadline.join(thread);
+        producer.flush(); // failures go into the history, so close need not report them
         producer.close();
     }
 }

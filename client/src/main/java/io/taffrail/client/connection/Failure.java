@@ -92,6 +92,12 @@ public record Failure(
         return new Failure(Optional.empty(), Status.Code.UNAVAILABLE, message, address, false);
     }
 
+    /** Returns a failure that this client detected itself, and against which no retry helps. */
+    public static Failure lasting(String message, HostPort address) {
+        return new Failure(
+                Optional.empty(), Status.Code.FAILED_PRECONDITION, message, address, false);
+    }
+
     /**
      * Returns a message for people if the server at the address is no Taffrail node, or TLS fails.
      * gRPC reports that as an internal error, or as an expired deadline.

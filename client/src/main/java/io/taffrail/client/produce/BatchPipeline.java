@@ -110,6 +110,15 @@ final class BatchPipeline {
     }
 
     /**
+     * Discards the producer's id, so that a new one is requested. Call it only without batches that
+     * have a sequence.
+     */
+    void replaceIdentity() {
+        context.identities().discard(identity);
+        renewIdentity();
+    }
+
+    /**
      * Sends the next batch that is due. Returns false if there is none, or if too many are
      * unanswered.
      */
@@ -174,6 +183,22 @@ final class BatchPipeline {
                         false,
                         null),
                 context.budget());
+    }
+
+    /**
+     * Returns whether the answer calls the oldest unanswered batch a duplicate although it was sent
+     * only once. Then the log has another writer's records under its sequence.
+     */
+    boolean isFalseDuplicate(ProduceAck ack) {
+        return ack.getDuplicate() && !unanswered.isEmpty() && !unanswered.element().isRepeated();
+    }
+
+    /** Fails the oldest unanswered batch, which is not stored. */
+    void failAnswered(TaffrailException why) {
+        ProducerBatch batch = unanswered.remove();
+        if (!batch.isDone()) {
+            batch.fail(why, context.budget());
+        }
     }
 
     /** Completes the oldest unanswered batch. Returns false if there is none. */
@@ -286,7 +311,7 @@ final class BatchPipeline {
 
     /** Adds all unfinished batches to a collection. */
     void addTo(Collection<ProducerBatch> batches) {
-        batches.addAll(unanswered);
+        unanswered.stream().filter(batch -> !batch.isDone()).forEach(batches::add);
         batches.addAll(again);
         queue.addTo(batches);
     }

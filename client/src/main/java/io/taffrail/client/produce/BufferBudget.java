@@ -41,10 +41,10 @@ final class BufferBudget {
     }
 
     /**
-     * Reserves memory, and waits for it if necessary. Returns the reason if it cannot be reserved,
-     * else empty.
+     * Reserves memory, and waits for it if that is necessary and allowed. Returns the reason if it
+     * cannot be reserved, else empty.
      */
-    Optional<TaffrailException> take(long bytes) {
+    Optional<TaffrailException> take(long bytes, boolean mayWait) {
         if (bytes > maxBytes) {
             return Optional.of(
                     TaffrailException.of(
@@ -54,12 +54,22 @@ final class BufferBudget {
                                     + " bytes of buffer, but maxBufferedBytes is "
                                     + maxBytes));
         }
+        if (!mayWait) {
+            return freeBytes.tryAcquire((int) bytes)
+                    ? Optional.empty()
+                    : Optional.of(full("is full, and the callback of a record cannot wait"));
+        }
         try {
             boolean taken =
                     freeBytes.tryAcquire((int) bytes, maxBlock.toNanos(), TimeUnit.NANOSECONDS);
-            return taken ? Optional.empty() : Optional.of(full());
+            return taken
+                    ? Optional.empty()
+                    : Optional.of(full("stayed full for " + maxBlock.toMillis() + " ms"));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
+            if (freeBytes.tryAcquire((int) bytes)) {
+                return Optional.empty(); // the semaphore throws even if it need not wait
+            }
             return Optional.of(
                     new TaffrailException(
                             "interrupted while waiting for room in the producer's buffer",
@@ -71,18 +81,23 @@ final class BufferBudget {
         }
     }
 
-    private TaffrailException full() {
+    private TaffrailException full(String state) {
         return new TaffrailException(
                 "the producer's buffer of "
                         + maxBytes
-                        + " bytes stayed full for "
-                        + maxBlock.toMillis()
-                        + " ms: records are sent faster than the cluster acknowledges them",
+                        + " bytes "
+                        + state
+                        + ": records are sent faster than the cluster acknowledges them",
                 null,
                 "RESOURCE_EXHAUSTED",
                 Map.of(),
                 true,
                 null);
+    }
+
+    /** Returns whether every record is acknowledged or has failed. */
+    boolean isUnused() {
+        return freeBytes.availablePermits() == maxBytes;
     }
 
     void giveBack(int bytes) {

@@ -3,21 +3,43 @@ package io.taffrail.client.produce;
 
 import io.taffrail.client.RecordMetadata;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 
 /** Future of a record's position. */
 final class Delivery extends CompletableFuture<RecordMetadata> {
     private final long timestampMs;
     private final int bufferedBytes;
+    private final ProducerTurn turn;
 
     /**
      * Creates a future for a record.
      *
      * @param timestampMs timestamp of the record
      * @param bufferedBytes memory that the record uses in the buffer until it is acknowledged
+     * @param turn thread that completes this future, and therefore must not wait for it
      */
-    Delivery(long timestampMs, int bufferedBytes) {
+    Delivery(long timestampMs, int bufferedBytes, ProducerTurn turn) {
+        this.turn = turn;
         this.timestampMs = timestampMs;
         this.bufferedBytes = bufferedBytes;
+    }
+
+    @Override
+    public RecordMetadata join() {
+        requireMayWait();
+        return super.join();
+    }
+
+    @Override
+    public RecordMetadata get() throws InterruptedException, ExecutionException {
+        requireMayWait();
+        return super.get();
+    }
+
+    private void requireMayWait() {
+        if (!isDone()) {
+            turn.requireOtherThread("wait for another record");
+        }
     }
 
     long timestampMs() {

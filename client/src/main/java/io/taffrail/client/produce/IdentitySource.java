@@ -44,6 +44,13 @@ final class IdentitySource {
         }
     }
 
+    /** Lets the next request get a new id instead of the next epoch of this one. */
+    void discard(ProducerIdentity refused) {
+        if (newest.id() == refused.id()) {
+            newest = ProducerIdentity.NONE;
+        }
+    }
+
     private void ask() {
         asking = true;
         InitProducerRequest.Builder request = InitProducerRequest.newBuilder();

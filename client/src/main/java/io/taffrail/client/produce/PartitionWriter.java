@@ -275,6 +275,10 @@ final class PartitionWriter {
         if (slot != from) {
             return;
         }
+        if (pipeline.isFalseDuplicate(ack)) {
+            onFalseDuplicate(from);
+            return;
+        }
         lastFailure = Optional.empty(); // must happen before the record's future completes
         if (!pipeline.acknowledge(ack)) {
             from.breakOff("the broker acknowledged a batch that was not sent");
@@ -282,6 +286,17 @@ final class PartitionWriter {
         }
         backoff.reset();
         pump();
+    }
+
+    /** Stops the producer, because it could not trust the answer to a repeated batch either. */
+    private void onFalseDuplicate(ProduceStream.Slot from) {
+        Failure failure =
+                Failure.lasting(
+                        "the broker took new records for duplicates, because another writer uses"
+                                + " this producer's id; send them with a new producer",
+                        from.address());
+        pipeline.failAnswered(failure.toException("cannot append to " + partition));
+        context.onFenced().accept(failure);
     }
 
     void onClosed(ProduceStream.Slot from, Failure failure) {
@@ -322,6 +337,9 @@ final class PartitionWriter {
             pipeline.failOldest(failure.toException("cannot append to " + partition));
         } else {
             pipeline.failAll(failure.toException("cannot append to " + partition));
+            if (failure.is(LogError.ACCESS_DENIED)) {
+                pipeline.replaceIdentity(); // renewed credentials may name another principal
+            }
         }
     }
 
@@ -345,13 +363,10 @@ final class PartitionWriter {
                         });
     }
 
-    /**
-     * Sends all batches without lingering, and adds them to the collection of those to wait for.
-     */
-    void flush(Collection<ProducerBatch> unfinished) {
+    /** Ends the lingering of all batches, and adds them to the collection of those to wait for. */
+    void seal(Collection<ProducerBatch> unfinished) {
         queue.seal();
         pipeline.addTo(unfinished);
-        pump();
     }
 
     void failAll(TaffrailException why) {

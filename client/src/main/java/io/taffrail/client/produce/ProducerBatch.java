@@ -11,6 +11,7 @@ import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
@@ -23,11 +24,12 @@ final class ProducerBatch {
     private final PartitionRef partition;
     private final long createdNanos;
     private final List<Delivery> deliveries;
-    private final CompletableFuture<Void> done = new CompletableFuture<>();
+    private final CompletableFuture<Optional<FailedRecords>> done = new CompletableFuture<>();
     private RecordBatchBuilder builder; // null once the batch does not need its memory
     private ProducedBatch encoded; // null before encoding
     private boolean sequenced;
     private boolean maybeStored;
+    private int attempts; // with the present sequence
     private long sentNanos;
     private String traceparent; // of the first record that is traced; null if there is none
 
@@ -45,6 +47,7 @@ final class ProducerBatch {
         this.deliveries = List.copyOf(deliveries);
         this.encoded = encoded;
         this.sequenced = whole.sequenced;
+        this.attempts = whole.attempts;
         this.maybeStored = whole.maybeStored;
         this.traceparent = whole.traceparent;
     }
@@ -86,6 +89,12 @@ final class ProducerBatch {
 
     void sentAt(long nanos) {
         sentNanos = nanos;
+        attempts++;
+    }
+
+    /** Returns whether the batch was sent more than once with its present sequence. */
+    boolean isRepeated() {
+        return attempts > 1;
     }
 
     /** Returns whether a broker may have stored the batch without acknowledging it. */
@@ -149,6 +158,7 @@ final class ProducerBatch {
     /** Discards the sequence, because no record is stored under it. */
     void forgetSequence() {
         sequenced = false;
+        attempts = 0;
     }
 
     /**
@@ -162,8 +172,7 @@ final class ProducerBatch {
         ProducerBatch second =
                 new ProducerBatch(
                         this, deliveries.subList(middle, deliveries.size()), halves.get(1));
-        var unused =
-                CompletableFuture.allOf(first.done, second.done).thenRun(() -> done.complete(null));
+        var unused = FailedRecords.of(List.of(first, second)).thenAccept(done::complete);
         return List.of(first, second);
     }
 
@@ -171,7 +180,7 @@ final class ProducerBatch {
      * Returns a future that completes when every record is acknowledged or has failed. It never
      * fails.
      */
-    CompletableFuture<Void> done() {
+    CompletableFuture<Optional<FailedRecords>> done() {
         return done;
     }
 
@@ -195,14 +204,14 @@ final class ProducerBatch {
             delivery.complete(
                     new RecordMetadata(partition, offset, delivery.timestampMs(), appendTimeMs));
         }
-        done.complete(null);
+        done.complete(Optional.empty());
     }
 
     void fail(TaffrailException why, BufferBudget budget) {
         giveBack(budget);
         TaffrailException thrown = maybeStored ? why.withMaybeStored() : why;
         deliveries.forEach(delivery -> delivery.completeExceptionally(thrown));
-        done.complete(null);
+        done.complete(Optional.of(new FailedRecords(deliveries.size(), thrown, maybeStored)));
     }
 
     private void giveBack(BufferBudget budget) {

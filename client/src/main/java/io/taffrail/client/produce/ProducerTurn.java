@@ -17,6 +17,7 @@ final class ProducerTurn {
     private final ScheduledThreadPoolExecutor thread;
     private final Clock clock;
     private final Consumer<Throwable> onBug;
+    private volatile Thread worker; // null before the first task
 
     /**
      * Creates the thread. It starts with the first task.
@@ -26,31 +27,50 @@ final class ProducerTurn {
     ProducerTurn(Clock clock, Consumer<Throwable> onBug) {
         this.clock = clock;
         this.onBug = onBug;
-        this.thread = new ScheduledThreadPoolExecutor(1, ProducerTurn::newThread);
+        this.thread = new ScheduledThreadPoolExecutor(1, this::newThread);
         thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    private static Thread newThread(Runnable work) {
-        Thread thread = new Thread(work, "taffrail-producer");
-        thread.setDaemon(true);
-        return thread;
+    private Thread newThread(Runnable work) {
+        Thread created = new Thread(work, "taffrail-producer");
+        created.setDaemon(true);
+        worker = created;
+        return created;
+    }
+
+    /** Returns whether the caller runs on this thread, as the callbacks of records do. */
+    boolean isCurrent() {
+        return Thread.currentThread().equals(worker);
+    }
+
+    /** Refuses an action that waits for this thread if the caller runs on it. */
+    void requireOtherThread(String action) {
+        if (isCurrent()) {
+            throw new IllegalStateException(
+                    "cannot "
+                            + action
+                            + " in the callback of a record, because the producer's thread would"
+                            + " wait for itself; use whenCompleteAsync");
+        }
     }
 
     long nowNanos() {
         return clock.nanoTime();
     }
 
-    /** Runs a task after all earlier ones. Has no effect if the producer is closed. */
-    void execute(Runnable task) {
-        later(Duration.ZERO, task);
+    /** Runs a task after all earlier ones. Returns false instead if the producer is closed. */
+    boolean execute(Runnable task) {
+        return later(Duration.ZERO, task);
     }
 
-    /** Runs a task after a delay. Has no effect if the producer is closed. */
-    void later(Duration delay, Runnable task) {
+    /** Runs a task after a delay. Returns false instead if the producer is closed. */
+    boolean later(Duration delay, Runnable task) {
         try {
             var unused = thread.schedule(() -> run(task), delay.toNanos(), TimeUnit.NANOSECONDS);
+            return true;
         } catch (RejectedExecutionException e) {
             LOG.debug("dropped a task because the producer is closed");
+            return false;
         }
     }
 

@@ -11,6 +11,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.TopicInfo;
+import io.taffrail.client.connection.Waits;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.Partitioner;
@@ -34,7 +35,13 @@ import java.util.concurrent.TimeoutException;
  */
 public final class StreamingProducer implements Producer {
     private static final Duration LONGEST_TICK = Duration.ofMillis(250);
+    private static final Duration SHORTEST_TICK = Duration.ofMillis(1);
     private static final int TICKS_PER_TIMEOUT = 8;
+
+    /**
+     * Time that closing waits for the producer's thread to stop, because a callback may block it.
+     */
+    private static final Duration STOP_PATIENCE = Duration.ofSeconds(1);
 
     private final ProducerSettings settings;
     private final Connection connection;
@@ -49,7 +56,8 @@ public final class StreamingProducer implements Producer {
     private final Map<String, StickyPartition> sticky = new ConcurrentHashMap<>();
     private final Queue<RecordBatchBuilder> spareBuilders = new ConcurrentLinkedQueue<>();
     private volatile TaffrailException fatal;
-    private volatile boolean closed;
+    private volatile boolean closed; // no more records are accepted
+    private volatile boolean stopping; // no more records are sent
 
     /**
      * Creates a producer.
@@ -89,6 +97,9 @@ public final class StreamingProducer implements Producer {
                         ? settings.requestTimeout()
                         : settings.deliveryTimeout();
         Duration part = shorter.dividedBy(TICKS_PER_TIMEOUT);
+        if (part.compareTo(SHORTEST_TICK) < 0) {
+            return SHORTEST_TICK;
+        }
         return part.compareTo(LONGEST_TICK) < 0 ? part : LONGEST_TICK;
     }
 
@@ -111,7 +122,7 @@ public final class StreamingProducer implements Producer {
             return CompletableFuture.failedFuture(noSuchPartition(record, topic));
         }
         long bytes = BufferBudget.sizeOf(record);
-        var refused = budget.take(bytes);
+        var refused = budget.take(bytes, !turn.isCurrent());
         if (refused.isPresent()) {
             return CompletableFuture.failedFuture(refused.get());
         }
@@ -122,7 +133,8 @@ public final class StreamingProducer implements Producer {
             ProducerRecord record, TopicInfo topic, int bytes) {
         int partition = partitionOf(record, topic.partitionCount());
         PartitionWriter writer = writer(PartitionRef.of(record.topic(), partition));
-        Delivery delivery = new Delivery(record.timestampMs().orElseGet(clock::wallMs), bytes);
+        Delivery delivery =
+                new Delivery(record.timestampMs().orElseGet(clock::wallMs), bytes, turn);
         BatchQueue.Appended appended;
         try {
             appended = writer.queue().append(record, delivery, clock);
@@ -136,8 +148,9 @@ public final class StreamingProducer implements Producer {
         if (appended == BatchQueue.Appended.BATCH_FULL && choosesFreely(record)) {
             sticky(record.topic()).leave(partition, topic.partitionCount());
         }
-        if (closed || fatal != null) {
-            turn.execute(() -> writer.failAll(fatal != null ? fatal : closedWhileSending()));
+        if (stopping || fatal != null) { // the producer's thread may not look at the queue again
+            TaffrailException why = fatal != null ? fatal : closedWhileSending();
+            writer.queue().takeAll().forEach(batch -> batch.fail(why, budget));
         }
         return delivery;
     }
@@ -241,23 +254,26 @@ public final class StreamingProducer implements Producer {
 
     @Override
     public void flush() {
+        turn.requireOtherThread("flush");
         TaffrailClient.await(flushed());
     }
 
-    private CompletableFuture<Void> flushed() {
-        CompletableFuture<Void> flushed = new CompletableFuture<>();
-        turn.execute(
+    /** Sends all waiting records. Completes when they are done, with those that failed. */
+    private CompletableFuture<Optional<FailedRecords>> flushed() {
+        CompletableFuture<Optional<FailedRecords>> flushed = new CompletableFuture<>();
+        Runnable flush =
                 () -> {
                     List<ProducerBatch> unfinished = new ArrayList<>();
-                    writers.values().forEach(writer -> writer.flush(unfinished));
-                    var unused =
-                            CompletableFuture.allOf(
-                                            unfinished.stream()
-                                                    .map(ProducerBatch::done)
-                                                    .toArray(CompletableFuture<?>[]::new))
-                                    .thenRun(() -> flushed.complete(null));
-                });
-        return flushed;
+                    writers.values().forEach(writer -> writer.seal(unfinished));
+                    var unused = FailedRecords.of(unfinished).thenAccept(flushed::complete);
+                    writers.values().forEach(PartitionWriter::pump);
+                };
+        return turn.execute(flush) ? flushed : CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    /** Throws {@link IllegalStateException} if the caller is a callback of this producer. */
+    public void requireMayWaitForClose() {
+        turn.requireOtherThread("wait for the producer to close");
     }
 
     @Override
@@ -267,46 +283,74 @@ public final class StreamingProducer implements Producer {
 
     @Override
     public void close(Duration timeout) {
-        if (closed) {
+        if (stopping) {
             return;
         }
-        closed = true;
-        try {
-            flushed().get(timeout.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (TimeoutException e) {
-            failAll(
-                    new TaffrailException(
-                            "the producer was closed before the record was acknowledged; the record"
-                                    + " may be stored",
-                            null,
-                            "CANCELLED",
-                            Map.of(),
-                            false,
-                            null));
-        } catch (ExecutionException e) {
-            throw new IllegalStateException(e.getCause());
+        if (Waits.nanos(timeout) > 0) {
+            requireMayWaitForClose();
         }
-        stop();
+        closed = true;
+        boolean hadRecords = !budget.isUnused();
+        if (turn.isCurrent()) {
+            var unused = stop();
+            requireNone(hadRecords);
+            return;
+        }
+        CompletableFuture<Optional<FailedRecords>> flushed = flushed();
+        awaitDone(flushed, timeout);
+        awaitDone(stop(), STOP_PATIENCE);
+        if (!flushed.isDone()) {
+            requireNone(hadRecords);
+        }
+        Optional<FailedRecords> failed = flushed.getNow(Optional.empty());
+        if (failed.isPresent()) {
+            throw failed.get().atClose();
+        }
     }
 
-    private void stop() {
+    /**
+     * Reports records whose result is unknown, because a callback occupies the producer's thread.
+     */
+    private static void requireNone(boolean hadRecords) {
+        if (hadRecords) {
+            throw closedWhileSending().withMaybeStored();
+        }
+    }
+
+    /**
+     * Waits for a step of closing. An earlier interrupt does not end the wait, because it is the
+     * usual reason to close.
+     */
+    private static void awaitDone(CompletableFuture<?> step, Duration timeout) {
+        boolean interrupted = Thread.interrupted();
+        try {
+            step.get(Waits.nanos(timeout), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            interrupted = true;
+        } catch (TimeoutException e) { // the caller fails the remaining records
+        } catch (ExecutionException e) {
+            throw new IllegalStateException(e.getCause());
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Fails the remaining records, and ends the producer's thread. */
+    private CompletableFuture<Void> stop() {
+        stopping = true;
         connection.metadata().removeListener(onNews);
+        onClose.run();
         CompletableFuture<Void> stopped = new CompletableFuture<>();
-        turn.execute(
+        Runnable stop =
                 () -> {
                     writers.values().forEach(writer -> writer.failAll(closedWhileSending()));
                     context.streams().finish();
                     turn.stop();
                     stopped.complete(null);
-                });
-        stopped.join();
-        onClose.run();
-    }
-
-    private void failAll(TaffrailException why) {
-        turn.execute(() -> writers.values().forEach(writer -> writer.failAll(why)));
+                };
+        return turn.execute(stop) ? stopped : CompletableFuture.completedFuture(null);
     }
 
     private void tick() {
@@ -333,7 +377,7 @@ public final class StreamingProducer implements Producer {
 
     private static TaffrailException closedWhileSending() {
         return new TaffrailException(
-                "the producer was closed before the record was acknowledged",
+                "the producer was closed before the record was acknowledged; the record may be stored",
                 null,
                 "CANCELLED",
                 Map.of(),

@@ -11,7 +11,8 @@ import java.util.function.Consumer;
  * Objects that all partition writers of a producer share.
  *
  * @param spareBuilders receives builders that can be used again
- * @param onFenced called if a newer instance of this producer has replaced it
+ * @param onFenced called if a newer instance of this producer has replaced it, or another writer
+ *     uses its id
  */
 record WriterContext(
         ProducerSettings settings,

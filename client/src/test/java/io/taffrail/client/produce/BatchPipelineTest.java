@@ -38,7 +38,7 @@ class BatchPipelineTest {
                         },
                         fenced -> {});
         BatchPipeline pipeline = new BatchPipeline(PARTITION, queue, null, context);
-        Delivery sent = new Delivery(0, 0);
+        Delivery sent = new Delivery(0, 0, null);
         assertThat(queue.append(ProducerRecord.of("t", "v"), sent, Clock.SYSTEM))
                 .isEqualTo(BatchQueue.Appended.BATCH_FULL);
 

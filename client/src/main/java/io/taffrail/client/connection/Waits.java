@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.connection;
+
+import io.taffrail.client.TaffrailException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/** Rules that the blocking methods of the client share. */
+public final class Waits {
+    /** About 146 years, so that sums with {@link System#nanoTime} can still be compared. */
+    private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;
+
+    private Waits() {}
+
+    /** Returns any timeout in nanoseconds. A negative one means no waiting. */
+    public static long nanos(Duration timeout) {
+        return timeout.isNegative()
+                ? 0
+                : Math.min(TimeUnit.NANOSECONDS.convert(timeout), LONGEST_NANOS);
+    }
+
+    /**
+     * Ends a poll on an interrupted thread, whose loop would otherwise spin. Keeps the interrupt.
+     */
+    public static void requireNotInterrupted() {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new TaffrailException(
+                    "cannot poll because the thread is interrupted",
+                    null,
+                    "CANCELLED",
+                    Map.of(),
+                    false,
+                    null);
+        }
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.produce;
+
+import io.taffrail.client.TaffrailException;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Summary of records that failed.
+ *
+ * @param first failure of the first of them
+ * @param maybeStored whether any of them may be stored
+ */
+record FailedRecords(long count, TaffrailException first, boolean maybeStored) {
+    /** Completes when all batches are done, with their failed records if there are any. */
+    static CompletableFuture<Optional<FailedRecords>> of(Collection<ProducerBatch> batches) {
+        var results = batches.stream().map(ProducerBatch::done).toList();
+        return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        unused ->
+                                results.stream()
+                                        .flatMap(each -> each.join().stream())
+                                        .reduce(FailedRecords::plus));
+    }
+
+    private FailedRecords plus(FailedRecords more) {
+        return new FailedRecords(count + more.count, first, maybeStored || more.maybeStored);
+    }
+
+    /** Returns the exception with which closing the producer reports these records. */
+    TaffrailException atClose() {
+        TaffrailException thrown =
+                new TaffrailException(
+                        "%d %s failed while the producer was closing: %s"
+                                .formatted(
+                                        count,
+                                        count == 1 ? "record" : "records",
+                                        first.getMessage()),
+                        first.reason().orElse(null),
+                        first.code(),
+                        first.metadata(),
+                        false,
+                        first);
+        return maybeStored ? thrown.withMaybeStored() : thrown;
+    }
+}
