@@ -284,8 +284,8 @@ public interface Admin {
     /**
      * Reports the present state of the cluster, and then every change until the watch is closed.
      *
-     * @param listener receives the updates one at a time, on a thread of the client. It must not
-     *     block, because the client uses this thread for other work too.
+     * @param listener receives the updates one at a time, on a thread of the client. It may block,
+     *     which delays only the updates of this watch.
      */
     ClusterWatch watchCluster(java.util.function.Consumer<ClusterUpdate> listener);
 

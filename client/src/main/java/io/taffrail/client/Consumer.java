@@ -54,14 +54,16 @@ public interface Consumer extends AutoCloseable {
     /**
      * Returns the next records, of one or more partitions.
      *
-     * @param timeout maximum time to wait if there are no records yet
+     * @param timeout maximum time to wait if there are no records yet; zero or less means no
+     *     waiting
      * @return an empty list if no record arrived in time, if every partition is finished, or after
      *     {@link #wakeup}
      * @throws TaffrailException if a partition cannot be read and a retry does not help. The
      *     message names the partition. Reasons include OFFSET_OUT_OF_RANGE, LOG_TRUNCATED,
      *     CORRUPT_LOG and UNKNOWN_TOPIC. Each call throws it again until you {@link #seek} or
      *     {@link #unassign} the partition. Also thrown if no broker could be reached since this
-     *     client was created; the next call then tries again.
+     *     client was created; the next call then tries again. Thrown with the code CANCELLED if the
+     *     thread is interrupted, which it stays.
      */
     List<ConsumerRecord> poll(Duration timeout);
 

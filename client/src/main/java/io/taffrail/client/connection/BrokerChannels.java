@@ -82,7 +82,7 @@ public final class BrokerChannels implements AutoCloseable {
                 .disableRetry() // gRPC must not resend writes unnoticed by the producer (P14)
                 .userAgent(settings.clientId())
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                .keepAliveTime(settings.keepAlive().toNanos(), TimeUnit.NANOSECONDS)
+                .keepAliveTime(Waits.nanos(settings.keepAlive()), TimeUnit.NANOSECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .build();
     }

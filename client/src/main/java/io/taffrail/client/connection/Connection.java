@@ -71,10 +71,11 @@ public final class Connection implements AutoCloseable {
     }
 
     /**
-     * Completes a future of the application on a thread that may block. Code that runs on
-     * completion may wait for another answer, and gRPC's own threads could then never deliver it.
+     * Completes a future or calls a listener of the application on a thread that may block. Code
+     * that runs on completion may wait for another answer, and gRPC's own threads could then never
+     * deliver it.
      */
-    void answer(Runnable completion) {
+    public void answer(Runnable completion) {
         answers.execute(completion);
     }
 

@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Admin calls about consumer groups. */
 final class GroupCalls {
@@ -162,7 +163,7 @@ final class GroupCalls {
                         .addAllPartitions(reset.partitions())
                         .setValidateOnly(reset.validateOnly());
         reset.to().ifPresent(position -> request.setTo(start(position)));
-        reset.age().ifPresent(age -> request.setAgoMs(age.toMillis()));
+        reset.age().ifPresent(age -> request.setAgoMs(TimeUnit.MILLISECONDS.convert(age)));
         return UnaryCall.write(
                         connection,
                         GroupServiceGrpc.getResetGroupOffsetsMethod(),

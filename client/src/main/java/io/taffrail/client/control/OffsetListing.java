@@ -46,7 +46,7 @@ final class OffsetListing {
         OffsetListing listing = new OffsetListing(connection);
         specs.keySet().forEach(partition -> listing.found.put(partition, null));
         listing.ask(specs);
-        return listing.answer;
+        return connection.track(listing.answer);
     }
 
     private void ask(Map<PartitionRef, OffsetSpec> specs) {

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.WatchClusterRequest;
 import io.taffrail.api.v1.WatchClusterResponse;
+import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
 import io.taffrail.client.connection.Backoff;
@@ -16,13 +18,21 @@ import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Watch of the cluster that continues at another broker when its stream breaks. Thread-safe. */
 final class WatchedCluster implements ClusterWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(WatchedCluster.class);
+
     private final Connection connection;
     private final Consumer<ClusterUpdate> listener;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+
+    /** Calls the application in order, on threads that may block. */
+    private final Executor application;
 
     // The fields below are used only on the client's timer thread.
     private final Backoff backoff = new Backoff();
@@ -32,6 +42,7 @@ final class WatchedCluster implements ClusterWatch {
     WatchedCluster(Connection connection, Consumer<ClusterUpdate> listener) {
         this.connection = connection;
         this.listener = listener;
+        this.application = MoreExecutors.newSequentialExecutor(connection::answer);
         var unused = connection.track(ended);
         connection.later(Duration.ZERO, this::begin);
     }
@@ -72,7 +83,7 @@ final class WatchedCluster implements ClusterWatch {
         boolean restarted = begunBefore && !from.told;
         from.told = true;
         begunBefore = true;
-        listener.accept(
+        ClusterUpdate update =
                 new ClusterUpdate(
                         ClusterValues.version(response.getVersion()),
                         response.getEventsList().stream()
@@ -80,7 +91,25 @@ final class WatchedCluster implements ClusterWatch {
                                 .flatMap(Optional::stream)
                                 .toList(),
                         response.getInitialComplete(),
-                        restarted));
+                        restarted);
+        application.execute(() -> inform(from, update));
+    }
+
+    private void inform(Stream from, ClusterUpdate update) {
+        if (ended.isDone()) {
+            return;
+        }
+        try {
+            listener.accept(update);
+        } catch (RuntimeException e) {
+            LOG.error("the listener of a cluster watch failed; the watch continues", e);
+        } finally {
+            from.call.request(1);
+        }
+    }
+
+    private void fail(TaffrailException why) {
+        application.execute(() -> ended.completeExceptionally(why));
     }
 
     private void onEnd(Stream from, Failure failure) {
@@ -89,11 +118,11 @@ final class WatchedCluster implements ClusterWatch {
         }
         var unreachable = connection.failed(failure);
         if (unreachable.isPresent()) {
-            ended.completeExceptionally(unreachable.get());
+            fail(unreachable.get());
         } else if (failure.passes()) {
             connection.later(backoff.after(failure), this::begin);
         } else {
-            ended.completeExceptionally(failure.toException("cannot watch the cluster"));
+            fail(failure.toException("cannot watch the cluster"));
         }
     }
 
@@ -110,6 +139,7 @@ final class WatchedCluster implements ClusterWatch {
         @Override
         public void beforeStart(ClientCallStreamObserver<WatchClusterRequest> requests) {
             call = requests;
+            call.disableAutoRequestWithInitial(1); // else updates pile up before a slow listener
         }
 
         @Override

@@ -337,15 +337,26 @@ final class FetchSession implements FetchStream.Listener {
             reopenLater(reader, reader.backoff().after(failure));
         } else if (elsewhere.isPresent()) {
             LOG.warn(
-                    "{}: {}; continuing at {}",
-                    reader.partition(),
-                    failure.message(),
-                    elsewhere.get());
+                    "{}; continuing at {}",
+                    naming(reader.partition(), failure.message()),
+                    describe(elsewhere.get()));
             reader.seek(elsewhere.get());
             reopenLater(reader, reader.backoff().after(failure));
         } else {
             reader.fail(failure.toException("cannot read " + reader.partition()));
         }
+    }
+
+    /** Returns a broker's message, with the partition before it unless the message names it. */
+    private static String naming(PartitionRef partition, String message) {
+        return message.contains(partition.toString()) ? message : partition + ": " + message;
+    }
+
+    private static String describe(StartFrom start) {
+        if (start instanceof StartFrom.AtOffset at) {
+            return "offset " + at.offset();
+        }
+        return start instanceof StartFrom.Earliest ? "the earliest record" : "the end of the log";
     }
 
     /** Returns where to continue according to the settings if the position is not in the log. */
@@ -452,8 +463,8 @@ final class FetchSession implements FetchStream.Listener {
     }
 
     /**
-     * Waits until there are records or a failure to throw. Returns false if {@code poll} must
-     * return without them.
+     * Waits until there are records, a failure to throw or an interrupt. Returns false if {@code
+     * poll} must return without them.
      */
     synchronized boolean awaitRecords(long deadlineNanos) {
         Predicate<PartitionReader> wantsPoll =
@@ -470,7 +481,7 @@ final class FetchSession implements FetchStream.Listener {
                 wait(leftMs);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
-                return false;
+                return true;
             }
         }
         return true;

@@ -13,6 +13,7 @@ import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.TopicInfo;
+import io.taffrail.client.connection.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -95,12 +96,18 @@ public final class StreamingConsumer implements Consumer {
 
     @Override
     public List<ConsumerRecord> poll(Duration timeout) {
+        return poll(timeout, settings.maxPollRecords());
+    }
+
+    /** Polls with another limit than {@link ConsumerSettings#maxPollRecords}. */
+    public List<ConsumerRecord> poll(Duration timeout, int maxRecords) {
         synchronized (polling) {
-            long deadlineNanos = System.nanoTime() + timeout.toNanos();
+            long deadlineNanos = System.nanoTime() + Waits.nanos(timeout);
             List<ConsumerRecord> records = new ArrayList<>();
             while (true) {
                 session.throwFailure();
-                takeRecords(records);
+                Waits.requireNotInterrupted();
+                takeRecords(records, maxRecords);
                 if (!records.isEmpty() || !session.awaitRecords(deadlineNanos)) {
                     return records;
                 }
@@ -109,14 +116,14 @@ public final class StreamingConsumer implements Consumer {
     }
 
     /** Takes records from the partitions in turn, at most one chunk from each. */
-    private void takeRecords(List<ConsumerRecord> records) {
-        while (records.size() < settings.maxPollRecords()) {
+    private void takeRecords(List<ConsumerRecord> records, int maxRecords) {
+        while (records.size() < maxRecords) {
             FetchSession.Loan loan = session.lend();
             if (loan == null) {
                 return;
             }
             List<ConsumerRecord> decoded = new ArrayList<>();
-            session.takeBack(loan, decoded, settings.maxPollRecords() - records.size());
+            session.takeBack(loan, decoded, maxRecords - records.size());
             records.addAll(decoded);
         }
     }
