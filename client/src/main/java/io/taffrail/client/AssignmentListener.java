@@ -22,7 +22,9 @@ public interface AssignmentListener {
      * Called when partitions move to another member, and when the consumer closes. {@link
      * GroupConsumer#poll} returns no more of their records. The next owner starts once all returned
      * records are committed, and at the latest after {@link GroupConsumerSettings#releaseTimeout}.
-     * So with manual commits, finish these records soon and commit them, here or later.
+     * So with manual commits, finish these records soon and commit them, here or later. Here, name
+     * them with {@link GroupConsumer#commit(ConsumerRecord)}: the consumer may be closing after an
+     * exception, and {@link GroupConsumer#commit()} would include records that were not processed.
      */
     default void onRevoked(Set<PartitionRef> partitions) {}
 

@@ -2,7 +2,9 @@
 package io.taffrail.client;
 
 import io.taffrail.model.batch.RecordHeader;
+import io.taffrail.model.group.GrantedPosition;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Record that was read from a partition. Its key and value are arrays of this record alone:
@@ -17,6 +19,7 @@ public final class ConsumerRecord {
     private final byte[] key;
     private final byte[] value;
     private final List<RecordHeader> headers;
+    private final GrantedPosition grant; // null if no member of a group read the record
 
     /**
      * Creates a record, for example in a test.
@@ -33,6 +36,19 @@ public final class ConsumerRecord {
             byte[] key,
             byte[] value,
             List<RecordHeader> headers) {
+        this(partition, offset, leaderEpoch, timestampMs, appendTimeMs, key, value, headers, null);
+    }
+
+    private ConsumerRecord(
+            PartitionRef partition,
+            long offset,
+            int leaderEpoch,
+            long timestampMs,
+            long appendTimeMs,
+            byte[] key,
+            byte[] value,
+            List<RecordHeader> headers,
+            GrantedPosition grant) {
         this.partition = partition;
         this.offset = offset;
         this.leaderEpoch = leaderEpoch;
@@ -41,6 +57,7 @@ public final class ConsumerRecord {
         this.key = key;
         this.value = value;
         this.headers = headers;
+        this.grant = grant;
     }
 
     public String topic() {
@@ -91,6 +108,28 @@ public final class ConsumerRecord {
     /** Returns the headers in the order in which the producer added them. */
     public List<RecordHeader> headers() {
         return headers;
+    }
+
+    /**
+     * Returns the ownership of the partition under which a {@link GroupConsumer} returned this
+     * record, or empty if none did. The record can be committed only under it.
+     */
+    public Optional<GrantedPosition> grant() {
+        return Optional.ofNullable(grant);
+    }
+
+    /** Returns this record with a {@link #grant}. Both share their key and value. */
+    public ConsumerRecord withGrant(GrantedPosition granted) {
+        return new ConsumerRecord(
+                partition,
+                offset,
+                leaderEpoch,
+                timestampMs,
+                appendTimeMs,
+                key,
+                value,
+                headers,
+                granted);
     }
 
     @Override

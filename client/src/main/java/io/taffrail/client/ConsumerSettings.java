@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import java.util.Objects;
+
 /**
  * Settings of a consumer. Immutable.
  *
@@ -12,9 +14,15 @@ package io.taffrail.client;
  * @param outOfRange reaction to a position that is not in the log, or no longer; default {@link
  *     OutOfRangePolicy#FAIL}
  * @param checkCrcs whether to verify the checksums that producers added; default true
+ * @param outOfRangeChosen whether the application has set {@code outOfRange}. If not, {@link
+ *     GroupConsumerSettings#withReading} keeps the policy of the group. {@link #equals} ignores it.
  */
 public record ConsumerSettings(
-        int maxBufferedBytes, int maxPollRecords, OutOfRangePolicy outOfRange, boolean checkCrcs) {
+        int maxBufferedBytes,
+        int maxPollRecords,
+        OutOfRangePolicy outOfRange,
+        boolean checkCrcs,
+        boolean outOfRangeChosen) {
     private static final int LEAST_BUFFERED_BYTES = 64 << 10;
 
     /** Reactions to a position that is not in the log, or no longer. */
@@ -44,16 +52,26 @@ public record ConsumerSettings(
         Positive.check("maxPollRecords", maxPollRecords, 1, Integer.MAX_VALUE);
     }
 
+    /** Creates settings with a policy that the application has chosen. */
+    public ConsumerSettings(
+            int maxBufferedBytes,
+            int maxPollRecords,
+            OutOfRangePolicy outOfRange,
+            boolean checkCrcs) {
+        this(maxBufferedBytes, maxPollRecords, outOfRange, checkCrcs, true);
+    }
+
     public static ConsumerSettings defaults() {
-        return new ConsumerSettings(32 << 20, 1000, OutOfRangePolicy.FAIL, true);
+        return new ConsumerSettings(32 << 20, 1000, OutOfRangePolicy.FAIL, true, false);
     }
 
     public ConsumerSettings withMaxBufferedBytes(int value) {
-        return new ConsumerSettings(value, maxPollRecords, outOfRange, checkCrcs);
+        return new ConsumerSettings(value, maxPollRecords, outOfRange, checkCrcs, outOfRangeChosen);
     }
 
     public ConsumerSettings withMaxPollRecords(int value) {
-        return new ConsumerSettings(maxBufferedBytes, value, outOfRange, checkCrcs);
+        return new ConsumerSettings(
+                maxBufferedBytes, value, outOfRange, checkCrcs, outOfRangeChosen);
     }
 
     public ConsumerSettings withOutOfRange(OutOfRangePolicy value) {
@@ -61,6 +79,21 @@ public record ConsumerSettings(
     }
 
     public ConsumerSettings withCheckCrcs(boolean value) {
-        return new ConsumerSettings(maxBufferedBytes, maxPollRecords, outOfRange, value);
+        return new ConsumerSettings(
+                maxBufferedBytes, maxPollRecords, outOfRange, value, outOfRangeChosen);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof ConsumerSettings that
+                && maxBufferedBytes == that.maxBufferedBytes
+                && maxPollRecords == that.maxPollRecords
+                && outOfRange == that.outOfRange
+                && checkCrcs == that.checkCrcs;
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(maxBufferedBytes, maxPollRecords, outOfRange, checkCrcs);
     }
 }

@@ -20,14 +20,15 @@ import java.util.concurrent.CompletableFuture;
  *             process(order);
  *         }
  *     }
+ *     consumer.commit(); // the records of the last poll
  * }
  * }</pre>
  *
  * <p>To share the work, start more consumers with the same group. They join and leave while the
  * others continue. Each partition has one owner at a time, so its records are processed in order.
  *
- * <p>Delivery is at least once. {@link #poll} commits the records that it returned before, and
- * {@link #close} those that the application has processed. If the process fails, the next owner
+ * <p>Delivery is at least once. {@link #poll} commits the records that it returned before. {@link
+ * #close} does not, because it also runs after an exception. If the process fails, the next owner
  * receives the records after the last commit again. With {@link
  * GroupConsumerSettings#withAutoCommit withAutoCommit(false)}, the application calls {@link
  * #commit}.
@@ -42,13 +43,21 @@ public interface GroupConsumer extends AutoCloseable {
     /**
      * Returns the next records, of one or more partitions. The first call joins the group.
      *
-     * @param timeout maximum time to wait if there are no records yet
+     * <p>Their number follows the application's pace, up to {@link
+     * ConsumerSettings#maxPollRecords}, so that they take about 3 s; see {@link
+     * GroupConsumerSettings#releaseTimeout}. The first poll returns at most 10, or 100 with manual
+     * commits.
+     *
+     * @param timeout maximum time to wait if there are no records yet; zero or less means no
+     *     waiting
      * @return an empty list if no record arrived in time, or after {@link #wakeup}
      * @throws TaffrailException if the application or an operator must act. Reasons include
      *     MEMBER_EXISTS (another process uses this member id), WRONG_GROUP_KIND (use another group)
      *     and CORRUPT_LOG ({@link #seek} behind the damaged records, or {@link #pause} the
      *     partition). Also thrown if no broker could be reached since this consumer was created;
-     *     the next call then tries again.
+     *     the next call then tries again. Thrown with the code CANCELLED if the thread is
+     *     interrupted, which it stays. A call on an interrupted thread commits nothing.
+     * @throws IllegalStateException if the consumer is closed, or in its {@link AssignmentListener}
      */
     List<ConsumerRecord> poll(Duration timeout);
 
@@ -69,6 +78,10 @@ public interface GroupConsumer extends AutoCloseable {
     /**
      * Commits a record and all earlier ones of its partition, and waits until they are stored.
      * Otherwise like {@link #commit()}.
+     *
+     * @param processed record that {@link #poll} returned. It commits nothing if its partition was
+     *     lost or reset since. A record without a {@link ConsumerRecord#grant} lacks this
+     *     protection.
      */
     void commit(ConsumerRecord processed);
 
@@ -116,9 +129,10 @@ public interface GroupConsumer extends AutoCloseable {
     Optional<String> memberId();
 
     /**
-     * Returns why the last attempt to reach the group or to read one of the partitions failed, or
-     * empty if it has succeeded since. The consumer keeps retrying by itself. Use this to show
-     * people why no records arrive.
+     * Returns why the last attempt to reach the group, to read one of the partitions or to commit
+     * failed, or empty if it has succeeded since. Also names a topic that does not exist
+     * (UNKNOWN_TOPIC). The consumer keeps retrying by itself. Use this to show people why no
+     * records arrive.
      */
     Optional<TaffrailException> lastFailure();
 
@@ -129,9 +143,8 @@ public interface GroupConsumer extends AutoCloseable {
     void wakeup();
 
     /**
-     * Leaves the group, so that other members continue at once. With automatic commits, first
-     * commits the records that were processed. If the loop over the last records ended early, by an
-     * exception for example, the record at which it ended and later ones are not committed.
+     * Leaves the group, so that other members continue at once. The next owner receives the records
+     * of the last {@link #poll} again, unless the application has called {@link #commit} for them.
      */
     @Override
     void close();

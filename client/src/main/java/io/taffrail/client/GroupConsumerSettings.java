@@ -23,7 +23,8 @@ import java.util.Optional;
  * @param rejoinTimeout time for which the partitions stay reserved after the connection of this
  *     member closed; up to 30 minutes, default 500 ms
  * @param releaseTimeout time that this member may take to finish the records of a revoked
- *     partition. After that, the next owner processes them again. Default 60 s.
+ *     partition. After that, the next owner processes them again. Default 60 s. A poll returns
+ *     about as many records as the application processes in a twentieth of this time.
  * @param assignor strategy for assigning partitions; default {@link Assignor#UNIFORM}. The group
  *     uses the one that most of its members name.
  * @param listener receiver of changes to the assigned partitions; default {@link
@@ -97,9 +98,13 @@ public record GroupConsumerSettings(
                 AssignmentListener.NONE);
     }
 
+    /**
+     * Returns a copy with other settings for reading. The {@link OutOfRangePolicy} changes only if
+     * the application has chosen one in them.
+     */
     public GroupConsumerSettings withReading(ConsumerSettings value) {
         return new GroupConsumerSettings(
-                value,
+                value.outOfRangeChosen() ? value : value.withOutOfRange(reading.outOfRange()),
                 autoCommit,
                 memberId,
                 start,

@@ -30,6 +30,7 @@
  *             application.accept(order);
  *         } // the next poll commits these records
  *     }
+ *     consumer.commit(); // the records of the last poll
  * }
  * }</pre>
  *

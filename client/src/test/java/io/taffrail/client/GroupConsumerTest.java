@@ -141,6 +141,7 @@ class GroupConsumerTest {
 
         assertThat(read(first, 5)).isEqualTo(values(10, 15));
         assertThat(read(second, 5)).isEqualTo(values(15, 20));
+        second.commit();
         second.close();
         assertThat(groups.committed("t", 1)).isEqualTo(10);
         pollUntil("both partitions", () -> first.assignment().size() == 2, first);
@@ -149,7 +150,7 @@ class GroupConsumerTest {
     }
 
     @Test
-    void closeCommitsTheRecordsBeforeAnException() {
+    void closeCommitsNothingAfterAnException() {
         cluster.createTopic("t", 1);
         store(P0, 0, 10);
 
@@ -166,17 +167,18 @@ class GroupConsumerTest {
                         })
                 .hasMessage("bad record");
 
-        assertThat(groups.committed("t", 0)).isEqualTo(4);
+        assertThat(groups.committed("t", 0)).isZero();
         assertThat(groups.members()).isEmpty();
     }
 
     @Test
-    void closeCommitsAllRecordsAfterACompleteLoop() {
+    void aCommitAfterTheLoopStoresTheLastRecords() {
         cluster.createTopic("t", 1);
         store(P0, 0, 10);
 
         try (GroupConsumer consumer = consumer(GroupConsumerSettings.defaults())) {
             assertThat(read(consumer, 10)).isEqualTo(values(0, 10));
+            consumer.commit();
         }
 
         assertThat(groups.committed("t", 0)).isEqualTo(10);

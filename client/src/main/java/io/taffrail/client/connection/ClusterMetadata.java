@@ -12,6 +12,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,6 +22,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +51,9 @@ public final class ClusterMetadata {
             new AtomicReference<>(MetadataSnapshot.EMPTY);
 
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+
+    /** Watched topics that a broker has reported as unknown. */
+    private final Set<String> missing = ConcurrentHashMap.newKeySet();
 
     // The fields below are used only on the timer thread.
     private final Set<String> watched = new TreeSet<>();
@@ -91,6 +96,21 @@ public final class ClusterMetadata {
         CompletableFuture<TopicInfo> found = pending.track(new CompletableFuture<>());
         timer.execute(() -> await(topic, found));
         return found;
+    }
+
+    /** Keeps the metadata of topics up to date from now on, whether they exist or not. */
+    public void watch(Collection<String> topics) {
+        timer.execute(
+                () -> {
+                    if (watched.addAll(topics)) {
+                        watchAt(doors.choose());
+                    }
+                });
+    }
+
+    /** Returns whether a broker has reported that a watched topic does not exist. */
+    public boolean isMissing(String topic) {
+        return missing.contains(topic) && known(topic).isEmpty();
     }
 
     private void await(String topic, CompletableFuture<TopicInfo> found) {
@@ -231,6 +251,7 @@ public final class ClusterMetadata {
         MetadataSnapshot before = snapshot.getAndUpdate(known -> known.with(news));
         forgiveNewLeaders(before, snapshot.get());
         from.heard(news);
+        missing.addAll(news.getUnknownTopicsList());
         news.getUnknownTopicsList().forEach(denied::remove);
         denied.addAll(news.getDeniedTopicsList());
         awaited.keySet().removeIf(this::completeIfKnown);

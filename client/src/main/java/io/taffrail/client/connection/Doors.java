@@ -2,11 +2,12 @@
 package io.taffrail.client.connection;
 
 import io.taffrail.model.HostPort;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -34,7 +35,7 @@ final class Doors {
      * addresses in turn.
      */
     HostPort choose() {
-        return open(address -> true)
+        return open(all())
                 .orElseGet(
                         () ->
                                 bootstrap.get(
@@ -42,17 +43,20 @@ final class Doors {
     }
 
     /**
-     * Returns a broker as {@link #choose} does, but avoids {@code doubted} if another one did not
-     * fail.
+     * Returns a broker as {@link #choose} does, but the next one after {@code doubted}, so that
+     * repeated calls try every broker.
      */
     HostPort chooseOther(HostPort doubted) {
-        return open(address -> !address.equals(doubted)).orElseGet(this::choose);
+        List<HostPort> all = new ArrayList<>(all().distinct().toList());
+        Collections.rotate(all, -all.indexOf(doubted) - 1);
+        return open(all.stream()).orElseGet(this::choose);
     }
 
-    private Optional<HostPort> open(Predicate<HostPort> wanted) {
-        return Stream.concat(bootstrap.stream(), brokers.get().stream())
-                .filter(wanted)
-                .filter(address -> !channels.isOut(address))
-                .findFirst();
+    private Stream<HostPort> all() {
+        return Stream.concat(bootstrap.stream(), brokers.get().stream());
+    }
+
+    private Optional<HostPort> open(Stream<HostPort> candidates) {
+        return candidates.filter(address -> !channels.isOut(address)).findFirst();
     }
 }

@@ -8,6 +8,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.HostPort;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -53,6 +54,16 @@ public final class UnaryCall<Q, A> {
         return ask(connection, method, question, true, what);
     }
 
+    /** Sends a request as {@link #read} does, to the broker {@code first} before others. */
+    public static <Q, A> CompletableFuture<A> readAt(
+            HostPort first,
+            Connection connection,
+            MethodDescriptor<Q, A> method,
+            Q question,
+            String what) {
+        return new UnaryCall<>(connection, method, question, true, what).start(first);
+    }
+
     /** Sends a request that must not be processed twice. */
     public static <Q, A> CompletableFuture<A> write(
             Connection connection, MethodDescriptor<Q, A> method, Q question, String what) {
@@ -72,12 +83,16 @@ public final class UnaryCall<Q, A> {
             Q question,
             boolean repeatable,
             String what) {
-        UnaryCall<Q, A> call = new UnaryCall<>(connection, method, question, repeatable, what);
-        call.attempt();
-        return connection.track(call.answer);
+        return new UnaryCall<>(connection, method, question, repeatable, what)
+                .start(connection.door());
     }
 
-    private void attempt() {
+    private CompletableFuture<A> start(HostPort first) {
+        attempt(first);
+        return connection.track(answer);
+    }
+
+    private void attempt(HostPort address) {
         if (answer.isDone()) {
             return; // the client is closed
         }
@@ -85,7 +100,7 @@ public final class UnaryCall<Q, A> {
             giveUp(latest.get()); // gRPC would report only the expired deadline
             return;
         }
-        HostPort address = connection.door();
+
         CallOptions options =
                 CallOptions.DEFAULT.withDeadlineAfter(patienceNanos(), TimeUnit.NANOSECONDS);
         ClientCalls.asyncUnaryCall(
@@ -126,7 +141,16 @@ public final class UnaryCall<Q, A> {
             giveUp(failure);
             return;
         }
-        connection.later(backoff.after(failure), this::attempt);
+        long delayNanos =
+                Math.min(Waits.nanos(backoff.after(failure)), deadlineNanos - System.nanoTime());
+        connection.later(Duration.ofNanos(delayNanos), () -> attempt(brokerAfter(failure)));
+    }
+
+    /** Avoids a broker that answers but cannot serve, because it may be cut off from the others. */
+    private HostPort brokerAfter(Failure failure) {
+        boolean cannotServe =
+                failure.answer().isPresent() && failure.code() == Status.Code.UNAVAILABLE;
+        return cannotServe ? connection.doorOtherThan(failure.address()) : connection.door();
     }
 
     private void giveUp(Failure last) {

@@ -241,7 +241,7 @@ final class PartitionReader {
         if (response.hasOpened() && response.getOpened().hasNext() && position.offset().isEmpty()) {
             position = toPosition(response.getOpened().getNext());
         }
-        if (response.getBatchesCount() > 0 || response.getCostBytes() > 0) {
+        if (response.getBatchesCount() > 0 || response.getCostBytes() > 0 || passesGap(response)) {
             backoff.reset();
             chunks.add(
                     new FetchedChunk(
@@ -249,6 +249,12 @@ final class PartitionReader {
                             toPosition(response.getNext()),
                             response.getCostBytes()));
         }
+    }
+
+    /** Returns whether a response without records leads beyond all that was fetched before. */
+    private boolean passesGap(FetchResponse response) {
+        Position fetched = chunks.isEmpty() ? position : chunks.getLast().next();
+        return response.getNext().getOffset() > fetched.offset().orElse(Long.MAX_VALUE);
     }
 
     /** Called when the slot ended because it reached the end offset. */

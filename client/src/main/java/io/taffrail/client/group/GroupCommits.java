@@ -30,6 +30,7 @@ final class GroupCommits {
     private final GroupMembership membership;
     private final List<CompletableFuture<Void>> waiting = new ArrayList<>(); // for the next request
     private boolean running;
+    private volatile Optional<TaffrailException> lastFailure = Optional.empty();
 
     GroupCommits(Connection connection, String groupId, GroupMembership membership) {
         this.connection = connection;
@@ -59,9 +60,20 @@ final class GroupCommits {
                 commit(membership.uncommitted())
                         .whenComplete(
                                 (done, failure) -> {
+                                    note(failure);
                                     runNext();
                                     callers.forEach(each -> complete(each, failure));
                                 });
+    }
+
+    private void note(Throwable failure) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        lastFailure = cause instanceof TaffrailException why ? Optional.of(why) : Optional.empty();
+    }
+
+    /** Returns why the last commit failed, which no caller sees if it was automatic. */
+    Optional<TaffrailException> lastFailure() {
+        return lastFailure;
     }
 
     private void runNext() {
@@ -97,7 +109,8 @@ final class GroupCommits {
                         .setGroupId(groupId)
                         .addAllPositions(GroupPositionTranslator.toProto(positions))
                         .build();
-        return UnaryCall.read( // a repetition changes nothing
+        return UnaryCall.readAt( // a repetition changes nothing
+                        membership.broker(),
                         connection,
                         GroupServiceGrpc.getCommitMethod(),
                         request,

@@ -120,6 +120,7 @@ final class GroupMembership {
     synchronized void start() {
         if (!started) {
             started = true;
+            connection.metadata().watch(terms.getTopicsList());
             connect();
             connection.later(TICK, this::tick);
         }
@@ -275,6 +276,26 @@ final class GroupMembership {
         return Optional.ofNullable(lastAttempt);
     }
 
+    /** Returns a failure that names the first of the member's topics that does not exist. */
+    Optional<TaffrailException> missingTopic() {
+        return terms.getTopicsList().stream()
+                .filter(connection.metadata()::isMissing)
+                .findFirst()
+                .map(this::waitingFor);
+    }
+
+    private TaffrailException waitingFor(String topic) {
+        return TaffrailException.of(
+                LogError.UNKNOWN_TOPIC,
+                "there is no topic '%s'; group %s reads it once it is created"
+                        .formatted(topic, terms.getGroupId()));
+    }
+
+    /** Returns the broker through which the member reaches its coordinator, else any broker. */
+    synchronized HostPort broker() {
+        return joined ? address : connection.door();
+    }
+
     synchronized Optional<String> memberId() {
         return everJoined ? Optional.of(memberId) : Optional.empty();
     }
@@ -320,6 +341,10 @@ final class GroupMembership {
     synchronized void processedAll() {
         state.processedAll();
         releaseFinished();
+    }
+
+    synchronized boolean passGap(GrantedPosition to) {
+        return state.passGap(to);
     }
 
     synchronized void seek(GrantedPosition to) {

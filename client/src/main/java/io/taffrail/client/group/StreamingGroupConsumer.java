@@ -11,14 +11,19 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClusterMetadata;
 import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.Waits;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogPosition;
+import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -38,7 +43,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Implementation of {@link GroupConsumer}. The coordinator's changes arrive in the background, but
  * only {@link #poll} applies them to the reader. So records never belong to a grant that is newer
- * than the one under which they were read, and a reset cannot be undone by a late commit (G1).
+ * than the one under which they were read. Each carries its grant, so a late commit cannot undo a
+ * reset (G1).
  *
  * <p>The monitor guards the maps of partitions. It is not held while the listener runs.
  */
@@ -50,6 +56,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     /** Delay before a topic that a broker does not know is read again. */
     private static final Duration UNKNOWN_TOPIC_DELAY = Duration.ofSeconds(1);
+
+    /** Interval at which a waiting poll looks for positions that moved without records. */
+    private static final long GAP_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final GroupConsumerSettings settings;
     private final Connection connection;
@@ -70,7 +79,12 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private final Map<PartitionRef, GrantedPosition> read = new LinkedHashMap<>();
 
     private final Set<PartitionRef> paused = new HashSet<>();
-    private PolledRecords returned = new PolledRecords(List.of());
+
+    /** Reasons why assigned partitions could not be read at the last attempt. */
+    private final Map<PartitionRef, TaffrailException> unknown = new LinkedHashMap<>();
+
+    private final PollPace pace; // guarded by polling
+    private boolean finishing; // guarded by polling
     private volatile boolean woken;
     private volatile boolean closed; // no more polls
     private volatile boolean left; // no more commits
@@ -92,6 +106,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         this.connection = connection;
         this.admin = admin;
         this.onClose = onClose;
+        this.pace = new PollPace(settings);
         this.reader = new StreamingConsumer(settings.reading(), connection, admin, () -> {});
         this.membership =
                 new GroupMembership(
@@ -105,35 +120,64 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public List<ConsumerRecord> poll(Duration timeout) {
+        if (Thread.holdsLock(polling)) {
+            throw new IllegalStateException("cannot poll in the consumer's own listener");
+        }
         synchronized (polling) {
             requireOpen();
-            long deadlineNanos = System.nanoTime() + timeout.toNanos();
+            Waits.requireNotInterrupted(); // first, because the last records may be unfinished
+            long nowNanos = System.nanoTime();
             membership.start();
             if (settings.autoCommit()) {
                 membership.processedAll();
                 var unused = commits.commit(); // if it fails, the next one includes its positions
             }
-            returned = new PolledRecords(List.of());
-            while (true) {
-                membership.throwFailure();
-                membership.takeChange().ifPresent(this::follow);
-                long leftNanos = Math.max(0, deadlineNanos - System.nanoTime());
-                List<ConsumerRecord> records = deliver(read(Duration.ofNanos(leftNanos)));
-                if (!records.isEmpty()) {
-                    returned = new PolledRecords(records);
-                    return returned;
-                }
-                if (woken) {
-                    woken = false;
-                    return records;
-                }
-                if (closed
-                        || Thread.currentThread().isInterrupted()
-                        || deadlineNanos - System.nanoTime() <= 0) {
-                    return records;
-                }
+            List<ConsumerRecord> records =
+                    awaitRecords(nowNanos + Waits.nanos(timeout), pace.nextLimit(nowNanos));
+            pace.returned(records.size(), System.nanoTime());
+            return records;
+        }
+    }
+
+    private List<ConsumerRecord> awaitRecords(long deadlineNanos, int maxRecords) {
+        while (true) {
+            membership.throwFailure();
+            membership.takeChange().ifPresent(this::follow);
+            if (closed) {
+                return List.of();
+            }
+            long waitNanos = Math.min(GAP_CHECK_NANOS, deadlineNanos - System.nanoTime());
+            List<ConsumerRecord> records = deliver(read(Duration.ofNanos(waitNanos), maxRecords));
+            if (passGaps()) {
+                var unused = commits.commit();
+            }
+            if (!records.isEmpty()) {
+                return records;
+            }
+            if (woken) {
+                woken = false;
+                return records;
+            }
+            if (closed || deadlineNanos - System.nanoTime() <= 0) {
+                return records;
             }
         }
+    }
+
+    /**
+     * Follows the reader over offsets that retention or compaction left without records. Returns
+     * whether a position has moved.
+     */
+    private synchronized boolean passGaps() {
+        boolean moved = false;
+        for (var each : read.entrySet()) {
+            Consumer.Position at = reader.position(each.getKey());
+            if (at.offset().isPresent()) {
+                LogPosition to = new LogPosition(at.offset().getAsLong(), at.leaderEpoch());
+                moved |= membership.passGap(each.getValue().at(to));
+            }
+        }
+        return moved;
     }
 
     private void requireOpen() {
@@ -150,9 +194,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     }
 
     /** Reads with the consumer of {@code client.fetch}. Handles failures that will pass. */
-    private List<ConsumerRecord> read(Duration timeout) {
+    private List<ConsumerRecord> read(Duration timeout, int maxRecords) {
         try {
-            return reader.poll(timeout);
+            return reader.poll(timeout, maxRecords);
         } catch (TaffrailException e) {
             if (e.is(LogError.UNKNOWN_TOPIC)) {
                 pauseUnknownTopics();
@@ -171,11 +215,39 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         reader.failures()
                 .forEach(
                         (partition, why) -> {
-                            if (why.is(LogError.UNKNOWN_TOPIC)) {
+                            if (why.is(LogError.UNKNOWN_TOPIC) && !dropUnknownEpoch(partition)) {
+                                unknown.put(partition, why);
                                 stopReading(partition);
                             }
                         });
         connection.later(UNKNOWN_TOPIC_DELAY, membership::lookAgain);
+    }
+
+    /**
+     * Continues at the offset alone if the position has a leader epoch that the partition never
+     * had, which brokers report as an unknown topic (P14). Returns whether that is the case.
+     */
+    private boolean dropUnknownEpoch(PartitionRef partition) {
+        Consumer.Position at = reader.position(partition);
+        int epoch = at.leaderEpoch().orElse(-1);
+        ClusterMetadata metadata = connection.metadata();
+        boolean isSameTopic =
+                metadata.known(partition.topic())
+                        .map(topic -> TopicId.parse(topic.topicId()))
+                        .equals(at.topicId());
+        if (!isSameTopic
+                || metadata.leader(partition).filter(leader -> leader.epoch() < epoch).isEmpty()) {
+            return false;
+        }
+        long offset = at.offset().orElseThrow();
+        LOG.warn(
+                "{}: the group's position has leader epoch {}, which never existed; continuing at"
+                        + " offset {}. Reset the group if its position does not advance",
+                partition,
+                epoch,
+                offset);
+        reader.seek(partition, new StartFrom.AtOffset(offset, OptionalInt.empty(), at.topicId()));
+        return true;
     }
 
     private void stopReading(PartitionRef partition) {
@@ -184,22 +256,22 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
     }
 
-    /** Registers records as delivered. Leaves out those that this member may not process. */
-    private List<ConsumerRecord> deliver(List<ConsumerRecord> records) {
-        if (records.isEmpty()) {
-            return records;
+    /**
+     * Registers records as delivered, and returns them with their grants. Leaves out those that
+     * this member may not process.
+     */
+    private synchronized List<ConsumerRecord> deliver(List<ConsumerRecord> records) {
+        for (GrantedPosition refused : membership.deliver(positionsAfter(records))) {
+            stopReading(ref(refused)); // starts again at the position before these records
         }
-        Set<PartitionRef> refused = new HashSet<>();
-        synchronized (this) {
-            for (GrantedPosition each : membership.deliver(positionsAfter(records))) {
-                PartitionRef partition = ref(each);
-                refused.add(partition);
-                stopReading(partition); // starts again at the position before these records
+        List<ConsumerRecord> granted = new ArrayList<>(records.size());
+        for (ConsumerRecord record : records) {
+            GrantedPosition grant = read.get(record.partitionRef());
+            if (grant != null) {
+                granted.add(record.withGrant(grant));
             }
         }
-        return refused.isEmpty()
-                ? records
-                : records.stream().filter(each -> !refused.contains(each.partitionRef())).toList();
+        return Collections.unmodifiableList(granted);
     }
 
     /** Returns the position after the last record of each partition, under the reader's grants. */
@@ -262,6 +334,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                     });
             paused.retainAll(assigned.keySet());
             paused.removeAll(newlyAssigned);
+            unknown.keySet().retainAll(assigned.keySet());
             readOnly(now.mayProcess() ? owned : Map.of());
         }
         inform(lost, newlyRevoked, newlyAssigned, now.revoked());
@@ -314,7 +387,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         } finally {
             membership.announced(toRelease);
         }
-        if (!newlyAssigned.isEmpty()) {
+        if (!newlyAssigned.isEmpty() && !left) {
             listener.onAssigned(newlyAssigned);
         }
     }
@@ -344,22 +417,27 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     @Override
     public CompletableFuture<Void> commitAsync(ConsumerRecord processed) {
         requireMember();
-        grant(processed.partitionRef())
+        processed
+                .grant()
+                .or(() -> grant(processed.partitionRef()))
                 .ifPresent(grant -> membership.processed(grant.at(after(processed))));
         return commits.commit();
     }
 
-    /** Returns the grant under which the application received records of a partition. */
+    /** Returns the newest grant under which the application received records of a partition. */
     private synchronized Optional<GrantedPosition> grant(PartitionRef partition) {
         return Optional.ofNullable(assigned.getOrDefault(partition, revoked.get(partition)));
     }
 
     @Override
     public void seek(PartitionRef partition, StartFrom start) {
-        requireAssigned(partition);
+        requireMember();
+        GrantedPosition grant = requireAssigned(partition);
         StartFrom.AtOffset target = new StartOffsets(admin, partition).find(start);
         synchronized (this) {
-            GrantedPosition grant = requireAssigned(partition);
+            if (!isSame(requireAssigned(partition), grant)) {
+                return; // a reset during the lookup counts (G1)
+            }
             GrantedPosition to = grant.at(new LogPosition(target.offset(), target.leaderEpoch()));
             membership.seek(to);
             if (read.containsKey(partition)) {
@@ -420,7 +498,17 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public Optional<TaffrailException> lastFailure() {
-        return membership.lastFailure().or(reader::lastFailure);
+        return membership
+                .lastFailure()
+                .or(reader::lastFailure)
+                .or(this::unknownPartition)
+                .or(commits::lastFailure)
+                .or(membership::missingTopic);
+    }
+
+    private synchronized Optional<TaffrailException> unknownPartition() {
+        unknown.keySet().removeIf(partition -> highWatermark(partition).isPresent());
+        return unknown.values().stream().findFirst();
     }
 
     @Override
@@ -431,13 +519,14 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public void close() {
-        if (closed) {
-            return;
-        }
         closed = true;
         reader.wakeup();
-        boolean interrupted = Thread.interrupted(); // else the last commit would not be awaited
-        synchronized (polling) { // waits until poll has returned
+        synchronized (polling) { // waits until poll or another close has returned
+            if (finishing) {
+                return;
+            }
+            finishing = true;
+            boolean interrupted = Thread.interrupted(); // else the last commit would not be awaited
             try {
                 finish();
             } finally {
@@ -452,13 +541,10 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
     }
 
-    /** Marks the last records as processed, and gives the application a chance to commit. */
+    /** Gives the application a chance to commit. */
     private void finish() {
         Set<PartitionRef> partitions;
         synchronized (this) {
-            if (settings.autoCommit()) {
-                positionsAfter(returned.processed()).forEach(membership::processed);
-            }
             partitions = new LinkedHashSet<>(assigned.keySet());
         }
         if (!partitions.isEmpty()) {

@@ -26,6 +26,7 @@ public final class SharedWork {
                     application.accept(order);
                 } // the next poll commits these records
             }
+            consumer.commit(); // the records of the last poll
         }
         // end
     }

@@ -73,6 +73,7 @@ class GroupConsumerIT {
                     deliveries.merge(record.toString(), 1, Integer::sum);
                 }
             }
+            consumer.commit();
         }
 
         int partitions() {

@@ -123,6 +123,25 @@ public final class MemberState {
         owned(to).ifPresent(holding -> holding.seek(to.position()));
     }
 
+    /**
+     * Counts offsets without records as processed, if all delivered records are. Never moves back.
+     *
+     * @param to position of the reader; the log has no record between the delivered ones and it
+     * @return whether the processed position has moved
+     */
+    public boolean passGap(GrantedPosition to) {
+        boolean moves =
+                owned(to)
+                        .filter(Holding::isFinished)
+                        .flatMap(Holding::processed)
+                        .filter(done -> done.position().offset() < to.position().offset())
+                        .isPresent();
+        if (moves) {
+            seek(to);
+        }
+        return moves;
+    }
+
     /** Returns the partitions that the member may process, each with its next position. */
     public List<GrantedPosition> owned() {
         return holdings(Stage.OWNED).stream().map(Holding::next).toList();
