@@ -14,6 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs {@code buf} on the .proto files. {@code buf} is installed from npm. If that fails, the test
@@ -68,10 +70,12 @@ class ProtoLintTest {
     }
 
     /** Programs that were generated from the released files must work with this build. */
-    @Test
-    void keepsTheReleasedMessagesAndMethods() throws IOException, InterruptedException {
-        Path released = Path.of("target", "released");
-        copy(Path.of("src", "test", "released"), released.resolve("protobuf"));
+    @ParameterizedTest
+    @ValueSource(strings = {"df2bdd5", "d6adb3f"})
+    void keepsTheReleasedMessagesAndMethods(String commit)
+            throws IOException, InterruptedException {
+        Path released = Path.of("target", "released", commit);
+        copy(Path.of("src", "test", "released", commit), released.resolve("protobuf"));
         copy(Path.of("target", "imported-protos"), released.resolve("imported-protos"));
         Files.writeString(
                 released.resolve("buf.yaml"),

@@ -3,7 +3,9 @@ package io.taffrail.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,24 +16,30 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Replaces the released build by this one, node by node, in a cluster with active clients. Before
+ * Replaces each released build by this one, node by node, in a cluster with active clients. Before
  * the upgrade is finalized, the way back is open.
  */
 @Timeout(1800) // the first run compiles the released build
 @Tag("soak")
+@ParameterizedClass
+@EnumSource(Release.class)
 class RollingUpgradeIT {
     private static final int NODES = 3;
     private static final int LAST = NODES - 1;
     private static final int NEWCOMER = 7;
 
+    @Parameter private Release release;
     @TempDir private Path folder;
     private List<String> released;
 
     @BeforeEach
     void compile() throws Exception {
-        released = ReleasedBuild.orSkip().java();
+        released = ReleasedBuild.orSkip(release).java();
     }
 
     @Test
@@ -63,11 +71,13 @@ class RollingUpgradeIT {
             }
             Operator operator = new Operator(cluster);
             assertThat(operator.done("cluster", "describe").out())
-                    .contains("feature level 1", "run 'taffrail cluster finalize'");
+                    .contains(
+                            "feature level " + release.featureLevel(),
+                            "run 'taffrail cluster finalize'");
             assertThat(operator.done("cluster", "finalize", "--dry-run").err())
-                    .contains("all nodes support feature level 2");
+                    .contains("all nodes support feature level " + FeatureLevel.MAX);
             assertThat(operator.done("cluster", "finalize").err())
-                    .contains("the cluster is now at feature level 2");
+                    .contains("the cluster is now at feature level " + FeatureLevel.MAX);
             assertThat(operator.done("cluster", "finalize").err()).contains("nothing to do");
 
             ClusterNode newcomer = cluster.prepareBroker(NEWCOMER);
@@ -76,7 +86,7 @@ class RollingUpgradeIT {
             cluster.remove(newcomer);
             ClusterNode last = cluster.node(LAST);
             assertThat(last.terminate()).isZero();
-            assertThat(logOfRefused(last)).contains("has format version 2");
+            assertThat(logOfRefused(last)).contains("has format version " + FeatureLevel.MAX);
             last.process().use(NodeProcess.presentProgram());
             last.start();
             observer.awaitInSync(LAST, workload.name());
@@ -91,9 +101,11 @@ class RollingUpgradeIT {
                 folder, ClusterOptions.combined(NODES), node -> node.use(released));
     }
 
-    private static Workload work(ClusterProcesses cluster) throws Exception {
-        return Workload.begin(
-                cluster, FaultyCluster.topic("orders", NODES, 0), Duration.ofMillis(4));
+    private Workload work(ClusterProcesses cluster) throws Exception {
+        Workload workload =
+                Workload.begin(
+                        cluster, FaultyCluster.topic("orders", NODES, 0), Duration.ofMillis(4));
+        return release.hasGroupsAndRules() ? workload.withGroup() : workload;
     }
 
     /** Stops a node, and starts it with another program. */
@@ -121,7 +133,9 @@ class RollingUpgradeIT {
         Operator.Command refused = operator.run("cluster", "finalize");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.err())
-                .contains("these nodes do not support feature level 2: node " + old.id() + " (");
+                .contains(
+                        "these nodes do not support feature level %d: node %d ("
+                                .formatted(FeatureLevel.MAX, old.id()));
     }
 
     /** Starts the released build on a node that it cannot run, and returns what it logged. */

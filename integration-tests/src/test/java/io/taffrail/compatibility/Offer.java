@@ -2,6 +2,7 @@
 package io.taffrail.compatibility;
 
 import io.taffrail.client.Consumer;
+import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
@@ -9,6 +10,8 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Release;
+import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -115,7 +118,7 @@ final class Offer {
     }
 
     /** Stores and reads a record, so that the node has all of its metrics. */
-    static void use(NodeProcess node, String topic) {
+    static void use(NodeProcess node, String topic, Release release) throws Exception {
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
                 Producer producer = client.newProducer();
                 Consumer consumer = client.newConsumer()) {
@@ -124,6 +127,21 @@ final class Offer {
             consumer.assign(PartitionRef.of(topic, 0), StartFrom.earliest());
             while (consumer.poll(Duration.ofSeconds(1)).isEmpty()) {
                 // a new topic may need a moment
+            }
+            if (release.hasGroupsAndRules()) {
+                try (GroupConsumer member = client.newGroupConsumer(topic, List.of(topic))) {
+                    member.commit(member.poll(Duration.ofSeconds(60)).get(0));
+                }
+                Deadline.await(
+                        "the group has metrics",
+                        () ->
+                                node.get("/metrics")
+                                        .body()
+                                        .lines()
+                                        .anyMatch(
+                                                line ->
+                                                        line.startsWith("taffrail_group_lag")
+                                                                && line.contains(topic)));
             }
         }
     }

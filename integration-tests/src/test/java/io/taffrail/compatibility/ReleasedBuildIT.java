@@ -2,31 +2,42 @@
 package io.taffrail.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.AfterParameterizedClassInvocation;
+import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that the lists in {@link ReleasedNames} are those of the released build. {@code
- * -Dreleased.write=true} writes them again, which is needed after a release.
+ * Checks that the lists in {@link ReleasedNames} are those of the released builds. {@code
+ * -Dreleased.write=true} writes those of the latest one.
  */
 @Tag("soak")
 @Timeout(1800) // the first run compiles the released build
+@ParameterizedClass
+@EnumSource(Release.class)
 class ReleasedBuildIT {
     private static final boolean WRITE = Boolean.getBoolean("released.write");
 
@@ -34,26 +45,31 @@ class ReleasedBuildIT {
     private static ReleasedBuild released;
     private static NodeProcess node;
 
-    @BeforeAll
-    static void start() throws Exception {
-        released = ReleasedBuild.orSkip();
-        node = NodeProcess.prepare(folder, "disk.reserve.bytes=0");
+    @Parameter private Release release;
+
+    @BeforeParameterizedClassInvocation
+    static void start(Release release) throws Exception {
+        released = ReleasedBuild.orSkip(release);
+        node =
+                NodeProcess.prepare(
+                        Files.createDirectory(folder.resolve(release.name())),
+                        "disk.reserve.bytes=0");
         node.use(released.java());
         node.start();
     }
 
-    @AfterAll
+    @AfterParameterizedClassInvocation
     static void stop() {
         if (node != null) {
             node.close();
         }
     }
 
-    private static void compare(ReleasedNames names, SortedSet<String> offered) throws IOException {
-        if (WRITE) {
-            names.write(offered);
+    private void compare(ReleasedNames names, SortedSet<String> offered) throws IOException {
+        if (WRITE && release == Release.latest()) {
+            names.write(release, offered);
         }
-        assertThat(names.read()).isEqualTo(offered);
+        assertThat(names.read(release)).isEqualTo(offered);
     }
 
     @Test
@@ -79,7 +95,7 @@ class ReleasedBuildIT {
     @Test
     void hasTheListedExitCodes() throws Exception {
         SortedSet<String> codes = new TreeSet<>();
-        for (String line : ReleasedNames.EXIT_CODES.read()) {
+        for (String line : ReleasedNames.EXIT_CODES.read(release)) {
             int code = released.run(node.api(), Offer.arguments(line)).exitCode();
             codes.add(Offer.withExitCode(line, code));
         }
@@ -93,20 +109,40 @@ class ReleasedBuildIT {
 
     @Test
     void hasTheListedRoutes() throws Exception {
-        compare(ReleasedNames.ROUTES, Offer.routes(node, ReleasedNames.ROUTES.read()));
+        compare(ReleasedNames.ROUTES, Offer.routes(node, ReleasedNames.ROUTES.read(release)));
     }
 
     @Test
     void hasTheListedMetrics() throws Exception {
-        Offer.use(node, "released-metrics");
+        Offer.use(node, "released-metrics", release);
         compare(ReleasedNames.METRICS, Offer.metrics(node));
+    }
+
+    /** The released commands contain the released Java client. */
+    @Test
+    void itsClientWorksWithANodeOfThisBuild(@TempDir Path other) throws Exception {
+        String lines =
+                IntStream.range(0, 5_000).mapToObj(n -> n + "\n").collect(Collectors.joining());
+        Path input = Files.writeString(other.resolve("input"), lines);
+        try (NodeProcess present = NodeProcess.start(other, "disk.reserve.bytes=0")) {
+            HostPort api = present.api();
+            assertThat(released.run(api, "topic", "create", "t").exitCode()).isZero();
+            assertThat(released.run(api, "produce", "t", input.toString()).exitCode()).isZero();
+            assertThat(released.run(api, "consume", "t", "--until-end").out()).contains(lines);
+            if (release.hasGroupsAndRules()) {
+                String[] member = {"consume", "t", "--group", "g", "--max-records", "2"};
+                assertThat(released.run(api, member).out()).contains("0\n1\n");
+                assertThat(released.run(api, member).out()).contains("2\n3\n");
+            }
+        }
     }
 
     /** {@link ReleasedDataIT} opens this directory. */
     @Test
     @EnabledIfSystemProperty(named = "released.write", matches = "true")
     void writesTheDataDirectory(@TempDir Path other) throws Exception {
-        ReleasedData.make(other, released.java());
-        assertThat(ReleasedData.expectedRecords()).isNotEmpty();
+        assumeTrue(release == Release.latest());
+        ReleasedData.make(release, other, released.java());
+        assertThat(ReleasedData.expectedRecords(release)).isNotEmpty();
     }
 }

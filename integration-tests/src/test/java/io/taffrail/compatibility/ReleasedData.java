@@ -20,11 +20,10 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Release;
 import io.taffrail.node.load.NodeChannel;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,14 +31,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
-import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
-import java.util.zip.ZipOutputStream;
 
 /**
- * Data directory that a node of the released build wrote, with a list of its records. The node had
- * three topics and an idempotent producer. It was stopped once, and killed at the end.
+ * Data directory that a node of a released build wrote, with a list of its records. The node had
+ * three topics, an idempotent producer and, since the second release, {@link GroupsAndRules}. It
+ * was stopped once, and killed at the end.
  */
 final class ReleasedData {
     /** Settings without which a node would change the logs during a test. */
@@ -49,12 +45,11 @@ final class ReleasedData {
                     "compaction.interval.ms=3600000",
                     "retention.interval.ms=3600000");
 
-    private static final Path HOME = Path.of("src", "test", "resources", "released");
-    private static final Path ARCHIVE = HOME.resolve("data.zip");
-    private static final Path RECORDS = HOME.resolve("data-records.txt");
-    private static final Path PRODUCER = HOME.resolve("data-producer.txt");
+    private static final String FILES = "data-files.txt";
+    private static final String RECORDS = "data-records.txt";
+    private static final String PRODUCER = "data-producer.txt";
 
-    private static final String PLAIN = "plain";
+    static final String PLAIN = "plain";
     private static final String COMPACTED = "compacted";
     private static final String COMPRESSED = "compressed";
     private static final long TIME_MS = 1_700_000_000_000L;
@@ -64,15 +59,15 @@ final class ReleasedData {
 
     /** Idempotent producer, and what it sent to {@value #PLAIN} so far. */
     record IdempotentProducer(long id, int epoch, int next) {
-        static IdempotentProducer read() throws IOException {
-            try (Scanner numbers = new Scanner(PRODUCER, UTF_8)) {
+        static IdempotentProducer read(Release release) throws IOException {
+            try (Scanner numbers = new Scanner(release.recorded(PRODUCER), UTF_8)) {
                 return new IdempotentProducer(
                         numbers.nextLong(), numbers.nextInt(), numbers.nextInt());
             }
         }
 
-        void write() throws IOException {
-            Files.writeString(PRODUCER, id + " " + epoch + " " + next + "\n");
+        void write(Release release) throws IOException {
+            Files.writeString(release.recorded(PRODUCER), id + " " + epoch + " " + next + "\n");
         }
 
         /** Sends the record with this number, for the first time or again. */
@@ -109,7 +104,7 @@ final class ReleasedData {
     }
 
     /** Makes the data directory again. */
-    static void make(Path folder, List<String> released) throws Exception {
+    static void make(Release release, Path folder, List<String> released) throws Exception {
         NodeProcess first = node(folder, released, "compaction.interval.ms=100");
         IdempotentProducer producer;
         try (first) {
@@ -124,15 +119,17 @@ final class ReleasedData {
             producer = fill(first, producer);
             Deadline.await(
                     "a record is compacted", () -> records(first, COMPACTED).size() < EACH_TIME);
+            GroupsAndRules.write(first, 0);
             first.terminate();
         }
         NodeProcess second = node(folder, released, SETTINGS.get(1));
         try (second) {
-            fill(second, producer).write();
-            Files.write(RECORDS, records(second));
+            fill(second, producer).write(release);
+            GroupsAndRules.write(second, 1);
+            Files.write(release.recorded(RECORDS), records(second));
             second.kill();
         }
-        pack(folder.resolve("data"));
+        Files.write(release.recorded(FILES), DirectoryListing.of(folder.resolve("data")));
     }
 
     private static NodeProcess node(Path folder, List<String> program, String setting)
@@ -224,42 +221,11 @@ final class ReleasedData {
                         .toList());
     }
 
-    static List<String> expectedRecords() throws IOException {
-        return Files.readAllLines(RECORDS);
+    static List<String> expectedRecords(Release release) throws IOException {
+        return Files.readAllLines(release.recorded(RECORDS));
     }
 
-    private static void pack(Path data) throws IOException {
-        try (OutputStream file = Files.newOutputStream(ARCHIVE);
-                ZipOutputStream zip = new ZipOutputStream(file);
-                Stream<Path> files = Files.walk(data)) {
-            zip.setLevel(9);
-            for (Path each : files.filter(path -> isPacked(data, path)).sorted().toList()) {
-                boolean isFolder = Files.isDirectory(each);
-                zip.putNextEntry(new ZipEntry(data.relativize(each) + (isFolder ? "/" : "")));
-                if (!isFolder) {
-                    Files.copy(each, zip);
-                }
-            }
-        }
-    }
-
-    /** Leaves out lock files, because they name the machine and the process. */
-    private static boolean isPacked(Path data, Path path) {
-        return !path.equals(data) && !path.getFileName().toString().endsWith("lock");
-    }
-
-    static void unpack(Path data) throws IOException {
-        Files.createDirectories(data);
-        try (InputStream file = Files.newInputStream(ARCHIVE);
-                ZipInputStream zip = new ZipInputStream(file)) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                Path target = data.resolve(entry.getName());
-                if (entry.isDirectory()) {
-                    Files.createDirectories(target);
-                } else {
-                    Files.copy(zip, target);
-                }
-            }
-        }
+    static void unpack(Release release, Path data) throws IOException {
+        DirectoryListing.restore(Files.readAllLines(release.recorded(FILES)), data);
     }
 }

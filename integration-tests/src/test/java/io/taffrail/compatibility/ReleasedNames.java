@@ -3,15 +3,15 @@ package io.taffrail.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.node.Release;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * List of names that the released build offers to its users. {@link ReleasedNamesIT} compares this
+ * List of names that a released build offers to its users. {@link ReleasedNamesIT} compares this
  * build with it, and {@link ReleasedBuildIT} compares it with the released build.
  */
 enum ReleasedNames {
@@ -30,16 +30,21 @@ enum ReleasedNames {
         this.kind = kind;
     }
 
-    private Path path() {
-        return Path.of("src", "test", "resources", "released", file);
+    SortedSet<String> read(Release release) throws IOException {
+        return new TreeSet<>(Files.readAllLines(release.recorded(file)));
     }
 
+    /** Returns the names of all releases. */
     SortedSet<String> read() throws IOException {
-        return new TreeSet<>(Files.readAllLines(path()));
+        SortedSet<String> all = new TreeSet<>();
+        for (Release release : Release.values()) {
+            all.addAll(read(release));
+        }
+        return all;
     }
 
-    void write(SortedSet<String> names) throws IOException {
-        Files.write(path(), names);
+    void write(Release release, SortedSet<String> names) throws IOException {
+        Files.write(release.recorded(file), names);
     }
 
     /** Fails if a released name is not among those of this build. */
@@ -48,9 +53,9 @@ enum ReleasedNames {
         missing.removeAll(offered);
         assertThat(missing)
                 .as(
-                        "The released build offers %s that this build lacks (%s). Restore the old"
+                        "A released build offers %s that this build lacks (%s). Restore the old"
                                 + " name beside the new one, with a test",
-                        kind, path())
+                        kind, file)
                 .isEmpty();
     }
 }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.compatibility;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Release;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.Taffrail;
 import java.io.IOException;
@@ -13,10 +16,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that this build offers every name that the released build offers. */
+/** Checks that this build offers every name that a released build offers. */
 @ExtendWith(SharedNode.class)
 class ReleasedNamesIT {
     @TempDir private Path folder;
+
+    @Test
+    void knowsTheLatestRelease() throws IOException {
+        assertThat(Files.readString(Path.of("..", "released-commit")).strip())
+                .isEqualTo(Release.latest().commit());
+    }
 
     @Test
     void keepsPublicClassesAndMethods() throws Exception {
@@ -56,8 +65,8 @@ class ReleasedNamesIT {
     }
 
     @Test
-    void keepsMetrics(NodeProcess node) throws IOException {
-        Offer.use(node, "released-metrics");
+    void keepsMetrics(NodeProcess node) throws Exception {
+        Offer.use(node, "released-metrics", Release.latest());
         ReleasedNames.METRICS.requireAllIn(Offer.metrics(node));
     }
 }

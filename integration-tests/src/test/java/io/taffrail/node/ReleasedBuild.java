@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Released build of Taffrail, which the file {@code released-commit} names. It is compiled from the
- * history of this repository, into a cache outside of the checkout. Later runs use the same build.
+ * Released build of Taffrail. It is compiled from the history of this repository, into a cache
+ * outside of the checkout. Later runs use the same build.
  */
 public final class ReleasedBuild {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -29,8 +29,8 @@ public final class ReleasedBuild {
     }
 
     /** Compiles the released build if necessary. Skips the test if its commit is not available. */
-    public static ReleasedBuild orSkip() throws IOException, InterruptedException {
-        String commit = Files.readString(ROOT.resolve("released-commit")).strip();
+    public static ReleasedBuild orSkip(Release release) throws IOException, InterruptedException {
+        String commit = release.commit();
         Path home = cache().resolve("released-" + commit);
         if (!Files.exists(home.resolve("pom.xml"))) {
             assumeTrue(

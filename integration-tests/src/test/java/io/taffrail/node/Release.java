@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node;
+
+import io.taffrail.model.cluster.FeatureLevel;
+import java.nio.file.Path;
+
+/** Released builds, oldest first. The file {@code released-commit} names the last one. */
+public enum Release {
+    FIRST("df2bdd5b4ccbadfd6064055b8df735fa9c74d6fe", 1),
+    SECOND("d6adb3ff05554ed580a4d2851f8ac2d29421fa03", 2);
+
+    private final String commit;
+    private final int featureLevel;
+
+    Release(String commit, int featureLevel) {
+        this.commit = commit;
+        this.featureLevel = featureLevel;
+    }
+
+    public static Release latest() {
+        return values()[values().length - 1];
+    }
+
+    public String commit() {
+        return commit;
+    }
+
+    public int featureLevel() {
+        return featureLevel;
+    }
+
+    /** Returns whether the build has consumer groups, access rules and quotas. */
+    public boolean hasGroupsAndRules() {
+        return featureLevel >= FeatureLevel.GROUPS;
+    }
+
+    /** Returns the path of a file that was recorded from this build. */
+    public Path recorded(String file) {
+        return Path.of("src", "test", "resources", "released", commit.substring(0, 7), file);
+    }
+}
