@@ -2,6 +2,7 @@
 package io.taffrail.client;
 
 import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.Libraries;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.client.group.StreamingGroupConsumer;
@@ -52,9 +53,10 @@ public final class TaffrailClient implements AutoCloseable {
      * Creates a client with these settings. It connects when it is first used.
      *
      * @throws TaffrailException with code FAILED_PRECONDITION if a file of the credentials cannot
-     *     be used
+     *     be used, or if the application has versions of gRPC, protobuf or Netty that do not fit
      */
     public static TaffrailClient connect(ClientSettings settings) {
+        Libraries.requireCompatible();
         return new TaffrailClient(settings);
     }
 

@@ -52,6 +52,15 @@ public record Failure(
     /** Returns the failure for the status that closed a call. */
     public static Failure of(Status status, Metadata trailers, HostPort address) {
         Metadata known = trailers == null ? new Metadata() : trailers;
+        Optional<String> conflict = Libraries.conflictIn(status.getCause());
+        if (conflict.isPresent()) {
+            return new Failure(
+                    Optional.empty(),
+                    Status.Code.FAILED_PRECONDITION,
+                    conflict.get(),
+                    address,
+                    false);
+        }
         Optional<String> notGrpc = notGrpc(status, address);
         if (notGrpc.isPresent()) {
             return new Failure(

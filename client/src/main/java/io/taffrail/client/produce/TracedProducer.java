@@ -18,6 +18,7 @@ import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.RecordHeader;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,9 +58,29 @@ public final class TracedProducer implements Producer {
      * the application has set {@link GlobalOpenTelemetry}.
      */
     public static Producer traced(Producer producer) {
-        return GlobalOpenTelemetry.isSet()
-                ? new TracedProducer(producer, GlobalOpenTelemetry.get())
-                : producer;
+        return isGlobalSet() ? new TracedProducer(producer, GlobalOpenTelemetry.get()) : producer;
+    }
+
+    /**
+     * Does not call {@code get}, because that sets a no-op instance which the application cannot
+     * replace.
+     */
+    private static boolean isGlobalSet() {
+        try {
+            return GlobalOpenTelemetry.isSet();
+        } catch (NoSuchMethodError e) {
+            return isGlobalSetInOlderApi();
+        }
+    }
+
+    /** Reads the field behind {@code isSet}, which the API lacks before version 1.57. */
+    private static boolean isGlobalSetInOlderApi() {
+        try {
+            Field global = GlobalOpenTelemetry.class.getDeclaredField("globalOpenTelemetry");
+            return global.trySetAccessible() && global.get(null) != null;
+        } catch (ReflectiveOperationException e) {
+            return false;
+        }
     }
 
     @Override
@@ -72,11 +93,16 @@ public final class TracedProducer implements Producer {
                         .setAttribute(OPERATION_TYPE, "send")
                         .setAttribute(TOPIC, record.topic())
                         .startSpan();
-        List<RecordHeader> headers = new ArrayList<>(record.headers());
-        propagator.inject(Context.current().with(span), headers, TracedProducer::set);
-        CompletableFuture<RecordMetadata> sent = producer.send(record.withHeaders(headers));
-        var unused = sent.whenComplete((where, failure) -> end(span, where, failure));
-        return sent;
+        try {
+            List<RecordHeader> headers = new ArrayList<>(record.headers());
+            propagator.inject(Context.current().with(span), headers, TracedProducer::set);
+            CompletableFuture<RecordMetadata> sent = producer.send(record.withHeaders(headers));
+            var unused = sent.whenComplete((where, failure) -> end(span, where, failure));
+            return sent;
+        } catch (RuntimeException | Error e) {
+            end(span, null, e);
+            throw e;
+        }
     }
 
     /** Replaces a header, because the record may be a copy of one that was consumed. */

@@ -3,6 +3,7 @@ package io.taffrail.client.produce;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.opentelemetry.api.common.AttributeKey;
 import io.opentelemetry.api.trace.Span;
@@ -37,8 +38,13 @@ class TracedProducerTest {
             new TracedProducer(new OneAnswer(), TELEMETRY.getOpenTelemetry());
 
     private final class OneAnswer implements Producer {
+        private boolean closed;
+
         @Override
         public CompletableFuture<RecordMetadata> send(ProducerRecord record) {
+            if (closed) {
+                throw new IllegalStateException("closed");
+            }
             sent.add(record);
             return answer;
         }
@@ -55,7 +61,9 @@ class TracedProducerTest {
         public void close(Duration timeout) {}
 
         @Override
-        public void close() {}
+        public void close() {
+            closed = true;
+        }
     }
 
     @Test
@@ -104,6 +112,16 @@ class TracedProducerTest {
         assertThat(send.getStatus().getDescription()).isEqualTo("no topic");
         assertThat(send.getAttributes().get(AttributeKey.stringKey("error.type")))
                 .isEqualTo("UNKNOWN_TOPIC");
+    }
+
+    @Test
+    void spanEndsIfSendThrows() {
+        producer.close();
+        assertThatThrownBy(() -> producer.send(ProducerRecord.of("orders", "value")))
+                .hasMessage("closed");
+        assertThat(TELEMETRY.getSpans())
+                .extracting(span -> span.getStatus().getDescription())
+                .containsExactly("closed");
     }
 
     @Test

@@ -30,12 +30,16 @@ public final class SocketOptions {
     private static final RecvByteBufAllocator READS =
             new AdaptiveRecvByteBufAllocator(64, 2048, 256 << 10).maxMessagesPerRead(4);
 
+    @SuppressWarnings("deprecation") // applications may have Netty 4.1, which lacks the new name
+    private static final ChannelOption<RecvByteBufAllocator> READ_SIZES =
+            ChannelOption.RCVBUF_ALLOCATOR;
+
     private SocketOptions() {}
 
     /** Sets the options for the connections that a server accepts. */
     public static NettyServerBuilder apply(NettyServerBuilder server) {
         return server.withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITES)
-                .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, READS);
+                .withChildOption(READ_SIZES, READS);
     }
 
     /**
@@ -47,7 +51,7 @@ public final class SocketOptions {
                 NettyChannelBuilder.forAddress(address.host(), address.port());
         tls.ifPresentOrElse(channel::sslContext, channel::usePlaintext);
         return channel.withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITES)
-                .withOption(ChannelOption.RECVBUF_ALLOCATOR, READS)
+                .withOption(READ_SIZES, READS)
                 .withOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT);
     }
 }
