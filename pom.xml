@@ -26,6 +26,7 @@
     <module>broker-node</module>
     <module>controller-tests</module>
     <module>client</module>
+    <module>client-shaded</module>
     <module>cli</module>
     <module>simulation</module>
     <module>dist</module>
@@ -59,6 +60,7 @@
     <logback.version>1.6.6</logback.version>
     <lz4.version>1.13.0</lz4.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <netty.version>4.2.17.Final</netty.version> <!-- as gRPC needs it; its BOM chooses tcnative -->
     <nimbus.version>10.10</nimbus.version>
     <opentelemetry.version>1.69.0</opentelemetry.version>
     <pcollections.version>5.0.0</pcollections.version>
@@ -69,7 +71,6 @@
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version> <!-- as Jackson needs it -->
     <snappy.version>1.1.10.12</snappy.version>
-    <tcnative.version>2.0.86.Final</tcnative.version>
     <zstd.version>1.5.7-28</zstd.version>
 
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version> <!-- the newest for Maven 3.8 -->
@@ -85,6 +86,7 @@
     <maven-jar-plugin.version>3.5.1</maven-jar-plugin.version>
     <maven-javadoc-plugin.version>3.12.0</maven-javadoc-plugin.version>
     <maven-resources-plugin.version>3.5.0</maven-resources-plugin.version>
+    <maven-shade-plugin.version>3.6.2</maven-shade-plugin.version>
     <maven-source-plugin.version>3.4.0</maven-source-plugin.version>
     <maven-surefire-plugin.version>3.6.1</maven-surefire-plugin.version>
     <plexus-compiler.version>2.15.0</plexus-compiler.version> <!-- the newest adapter for Error Prone that Maven 3.8 loads -->
@@ -116,6 +118,13 @@
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-bom</artifactId>
         <version>${protobuf.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -309,11 +318,6 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.netty</groupId>
-        <artifactId>netty-tcnative-boringssl-static</artifactId>
-        <version>${tcnative.version}</version>
       </dependency>
       <dependency>
         <groupId>org.yaml</groupId>

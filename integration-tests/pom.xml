@@ -72,6 +72,20 @@
       </exclusions>
     </dependency>
     <dependency>
+      <!-- No classes: it has the jar built before ClientLibrariesIT runs it. -->
+      <groupId>io.taffrail</groupId>
+      <artifactId>client-shaded</artifactId>
+      <version>${project.version}</version>
+      <type>pom</type>
+      <scope>test</scope>
+      <exclusions>
+        <exclusion>
+          <groupId>*</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
@@ -109,6 +123,8 @@
         <configuration>
           <systemPropertyVariables>
             <buf.version>${buf.version}</buf.version>
+            <maven-dependency-plugin.version>${maven-dependency-plugin.version}</maven-dependency-plugin.version>
+            <taffrail.version>${project.version}</taffrail.version>
           </systemPropertyVariables>
         </configuration>
       </plugin>
