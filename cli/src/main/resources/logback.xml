@@ -1,10 +1,11 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
+  <conversionRule conversionWord="plainMessage" class="io.taffrail.broker.node.PlainLogMessage"/>
   <appender name="stderr" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
-      <pattern>%level: %msg%n</pattern>
+      <pattern>%level: %plainMessage%n</pattern>
     </encoder>
   </appender>
   <root level="WARN">

@@ -5,7 +5,8 @@ import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.logstore.files.DiskFullException;
 import java.io.IOException;
-import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -26,9 +27,9 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class Failures implements IParameterExceptionHandler, IExecutionExceptionHandler {
     static final String STACKTRACE = "--stacktrace";
 
-    private final PrintStream err;
+    private final StandardError err;
 
-    Failures(PrintStream err) {
+    Failures(StandardError err) {
         this.err = err;
     }
 
@@ -37,7 +38,7 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
         CommandLine command = e.getCommandLine();
         String name = command.getCommandSpec().qualifiedName();
         err.println(name + ": " + e.getMessage());
-        UnmatchedArgumentException.printSuggestions(e, err);
+        UnmatchedArgumentException.printSuggestions(e, err.forHelp());
         err.println("Try '" + name + " --help'.");
         return ExitCode.USAGE;
     }
@@ -49,8 +50,13 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
             return ExitCode.OK; // the reader has enough lines, as head has after ten
         }
         err.println(command.getCommandSpec().qualifiedName() + ": " + sentence(cause));
+        if (cause instanceof CommandFailedException failed) {
+            failed.details().forEach(err::println);
+        }
         if (stacktraceWanted(parsed)) {
-            cause.printStackTrace(err);
+            StringWriter trace = new StringWriter();
+            cause.printStackTrace(new PrintWriter(trace));
+            trace.toString().replace("\t", "    ").lines().forEach(err::println);
         }
         return ExitCode.SOFTWARE;
     }

@@ -23,6 +23,7 @@ public final class JsonLines implements Closeable {
         this.json = JSON.createGenerator(out);
         json.disable(JsonGenerator.Feature.FLUSH_PASSED_TO_STREAM);
         json.setRootValueSeparator(null);
+        json.setCharacterEscapes(new JsonEscapes());
     }
 
     /** Writer of an object's fields. */

@@ -65,9 +65,7 @@ public final class Main {
                 .setOut(
                         new PrintWriter(
                                 streams.out(), true, java.nio.charset.StandardCharsets.UTF_8))
-                .setErr(
-                        new PrintWriter(
-                                streams.err(), true, java.nio.charset.StandardCharsets.UTF_8))
+                .setErr(streams.err().forHelp())
                 .setParameterExceptionHandler(failures)
                 .setExecutionExceptionHandler(failures)
                 .setCaseInsensitiveEnumValuesAllowed(true)
@@ -78,7 +76,7 @@ public final class Main {
      * Returns the commands that the arguments need. Usually that is one, because describing all of
      * them to picocli takes half of the time that a command needs to start.
      */
-    private static CommandLine commandLine(
+    static CommandLine commandLine(
             Streams streams, Map<String, String> environment, String... args) {
         TaffrailCommand taffrail = new TaffrailCommand(environment);
         Map<String, Supplier<Object>> commands = commands(streams, new Connection(taffrail));

@@ -10,7 +10,6 @@ import java.util.function.LongFunction;
  */
 public final class ProgressLine {
     private static final long EVERY_NANOS = Duration.ofMillis(200).toNanos();
-    private static final String ERASE_LINE = "\r\u001b[K";
 
     private final Streams streams;
     private final long startedNanos = System.nanoTime();
@@ -33,16 +32,14 @@ public final class ProgressLine {
         }
         shownNanos = now;
         shown = true;
-        streams.err().print(ERASE_LINE + text.apply(now - startedNanos));
-        streams.err().flush();
+        streams.err().overwrite(text.apply(now - startedNanos));
     }
 
     /** Erases the line. */
     public void end() {
         if (shown) {
             shown = false;
-            streams.err().print(ERASE_LINE);
-            streams.err().flush();
+            streams.err().overwrite("");
         }
     }
 

@@ -15,9 +15,9 @@ import java.io.PrintStream;
  * @param err for messages
  * @param terminal whether {@code err} is a terminal
  */
-public record Streams(InputStream in, StandardOutput out, PrintStream err, boolean terminal) {
+public record Streams(InputStream in, StandardOutput out, StandardError err, boolean terminal) {
     public static Streams of(InputStream in, OutputStream out, PrintStream err, boolean terminal) {
-        return new Streams(in, new StandardOutput(out), err, terminal);
+        return new Streams(in, new StandardOutput(out), new StandardError(err), terminal);
     }
 
     /**

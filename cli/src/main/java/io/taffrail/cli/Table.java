@@ -3,6 +3,7 @@ package io.taffrail.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ public final class Table {
     }
 
     private static String text(Object cell) {
-        String text = cell.toString();
+        String text = PlainText.line(cell.toString());
         return text.isEmpty() ? NOTHING : text;
     }
 

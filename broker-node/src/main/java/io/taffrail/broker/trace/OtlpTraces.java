@@ -84,7 +84,7 @@ public final class OtlpTraces implements RequestTraces {
                         .put("service.version", version)
                         .put("service.instance.id", Integer.toString(nodeId))
                         .build();
-        String address = collector.toString().replaceFirst("/*$", "") + "/v1/traces";
+        String address = address(collector);
         OtlpHttpSpanExporter exporter = OtlpHttpSpanExporter.builder().setEndpoint(address).build();
         return new OtlpTraces(
                 node,
@@ -92,6 +92,11 @@ public final class OtlpTraces implements RequestTraces {
                 BatchSpanProcessor.builder(new ReportingExporter(exporter, address))
                         .setScheduleDelay(Duration.ofSeconds(1))
                         .build());
+    }
+
+    /** Returns the address to which spans are sent. The operator may have written its path too. */
+    static String address(URI collector) {
+        return collector.toString().replaceFirst("/*$", "") + "/v1/traces";
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.taffrail.cli.Table;
 import io.taffrail.cli.json.AccessJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.admin.AccessCheck;
+import io.taffrail.model.PlainText;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.Permission;
@@ -83,7 +84,7 @@ public final class AclCommand {
                 lines.line(json -> AccessJson.check(json, check));
             }
         } else {
-            streams.out().write((sentence(check) + "\n").getBytes(UTF_8));
+            streams.out().write((PlainText.line(sentence(check)) + "\n").getBytes(UTF_8));
         }
         if (!check.enforced()) {
             streams.err()

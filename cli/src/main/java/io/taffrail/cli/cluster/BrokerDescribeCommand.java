@@ -13,6 +13,7 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.BrokerEndpoint;
 import io.taffrail.client.admin.DirectoryDescription;
+import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -62,7 +63,7 @@ final class BrokerDescribeCommand implements Callable<Integer> {
                                         broker.summary().brokerId(),
                                         ClusterTables.state(broker.summary()),
                                         broker.registerTime(),
-                                        broker.softwareVersion(),
+                                        PlainText.line(broker.softwareVersion()),
                                         broker.minFeatureLevel(),
                                         broker.maxFeatureLevel(),
                                         broker.summary().brokerEpoch())

@@ -12,6 +12,7 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.QuorumDescription;
+import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -75,7 +76,8 @@ final class HealthCommand implements Callable<Integer> {
                                     cluster.health().partitionCount()));
         } else {
             text.append("not healthy:\n");
-            ailments.forEach(ailment -> text.append("  ").append(ailment).append('\n'));
+            ailments.forEach(
+                    ailment -> text.append("  ").append(PlainText.line(ailment)).append('\n'));
         }
         int moving = cluster.health().reassigningPartitionCount();
         if (moving > 0) {

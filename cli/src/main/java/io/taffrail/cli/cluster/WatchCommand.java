@@ -13,6 +13,7 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ClusterEvent;
 import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
+import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Callable;
@@ -74,7 +75,7 @@ final class WatchCommand implements Callable<Integer> {
         }
         StringBuilder text = new StringBuilder();
         for (ClusterEvent event : update.events()) {
-            text.append(EventText.of(event)).append('\n');
+            text.append(PlainText.line(EventText.of(event))).append('\n');
         }
         streams.out().write(text.toString().getBytes(UTF_8));
         if (update.initialComplete()) {

@@ -77,11 +77,12 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
                 moveVote(vote);
             } else {
                 streams.err()
-                        .printf(
-                                "start node %d on its new disk if it is not running. 'taffrail"
-                                        + " cluster health' shows when all its replicas are in"
-                                        + " sync%n",
-                                nodeId);
+                        .println(
+                                String.format(
+                                        "start node %d on its new disk if it is not running. 'taffrail"
+                                                + " cluster health' shows when all its replicas are in"
+                                                + " sync",
+                                        nodeId));
             }
         }
         return ExitCode.OK;
@@ -116,10 +117,11 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
         Optional<String> obstacle = vote.move();
         if (obstacle.isPresent()) {
             streams.err()
-                    .printf(
-                            "controller %d: waiting up to %d s for its new disk. Start the node now"
-                                    + " if it is not running%n",
-                            nodeId, waitSeconds);
+                    .println(
+                            String.format(
+                                    "controller %d: waiting up to %d s for its new disk. Start the node now"
+                                            + " if it is not running",
+                                    nodeId, waitSeconds));
         }
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
         while (obstacle.isPresent()) {
@@ -152,18 +154,20 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
             }
         }
         streams.err()
-                .printf(
-                        "broker %d: the old disk is declared lost; replicas to copy again: %d%n",
-                        nodeId, lost.replicaCount());
+                .println(
+                        String.format(
+                                "broker %d: the old disk is declared lost; replicas to copy again: %d",
+                                nodeId, lost.replicaCount()));
         if (!lost.leaderlessPartitions().isEmpty()) {
             streams.err()
-                    .printf(
-                            "partitions that lost their last complete replica and have no leader:"
-                                    + " %s. To accept the loss of records, run 'taffrail cluster"
-                                    + " elect --unclean'%n",
-                            lost.leaderlessPartitions().stream()
-                                    .map(PartitionRef::toString)
-                                    .collect(Collectors.joining(", ")));
+                    .println(
+                            String.format(
+                                    "partitions that lost their last complete replica and have no leader:"
+                                            + " %s. To accept the loss of records, run 'taffrail cluster"
+                                            + " elect --unclean'",
+                                    lost.leaderlessPartitions().stream()
+                                            .map(PartitionRef::toString)
+                                            .collect(Collectors.joining(", "))));
         }
     }
 }

@@ -6,6 +6,7 @@ import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupMember;
 import io.taffrail.client.admin.GroupProgress;
 import io.taffrail.client.admin.GroupSummary;
+import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +29,8 @@ final class GroupTables {
         GroupSummary group = described.group();
         String first =
                 "group %s: %s, %d members%n%n"
-                        .formatted(group.groupId(), state(group), group.memberCount());
+                        .formatted(
+                                PlainText.line(group.groupId()), state(group), group.memberCount());
         out.write(first.getBytes(StandardCharsets.UTF_8));
         if (!described.members().isEmpty()) {
             Table members = new Table("MEMBER", "CLIENT", "ADDRESS", "CONNECTED");

@@ -10,6 +10,7 @@ import io.taffrail.logstore.inspect.LogStep.Misplaced;
 import io.taffrail.logstore.inspect.SegmentReport;
 import io.taffrail.logstore.inspect.VerifyReport;
 import io.taffrail.logstore.segment.SegmentSummary;
+import io.taffrail.model.PlainText;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.io.BufferedOutputStream;
@@ -202,7 +203,9 @@ final class TablePrinter implements LogPrinter {
 
     @Override
     public void finding(Finding finding) throws IOException {
-        print("%s: %s: %s%n", finding.severity(), finding.file(), finding.what());
+        print(
+                "%s: %s: %s%n",
+                finding.severity(), PlainText.line(finding.file()), PlainText.line(finding.what()));
     }
 
     @Override

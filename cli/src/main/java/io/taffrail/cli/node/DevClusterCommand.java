@@ -127,7 +127,7 @@ public final class DevClusterCommand implements Callable<Integer> {
         cluster.start();
         cluster.awaitReady();
         double seconds = (System.nanoTime() - started) / 1e9;
-        streams.err().printf(Locale.ROOT, "ready after %.1f s%n", seconds);
+        streams.err().println(String.format(Locale.ROOT, "ready after %.1f s", seconds));
         showAddresses(cluster);
     }
 
@@ -206,10 +206,7 @@ public final class DevClusterCommand implements Callable<Integer> {
                                     + new DevSecurity(directory).profiles()
                                     + "'");
         }
-        streams.err()
-                .println(
-                        "export TAFFRAIL_BOOTSTRAP="
-                                + cluster.bootstrap()
-                                + "\nPress Ctrl-C to stop the cluster");
+        streams.err().println("export TAFFRAIL_BOOTSTRAP=" + cluster.bootstrap());
+        streams.err().println("Press Ctrl-C to stop the cluster");
     }
 }

@@ -145,7 +145,7 @@ public final class LocalCluster {
         while (!holds(client, condition)) {
             OptionalInt ended = ended();
             if (ended.isPresent()) {
-                throw new CommandFailedException(endOf(ended.getAsInt()));
+                throw endOf(ended.getAsInt());
             }
             if (System.nanoTime() > deadline) {
                 throw new CommandFailedException(
@@ -182,13 +182,12 @@ public final class LocalCluster {
                 .findFirst();
     }
 
-    private String endOf(int node) throws IOException {
-        return "node %d ended unexpectedly with exit code %d. The last lines of its log %s:%n%s"
-                .formatted(
-                        node,
-                        process(node).exitCode(),
-                        logFile(node),
-                        String.join("\n", ChildNode.lastLines(logFile(node), SHOWN_LINES)));
+    private CommandFailedException endOf(int node) throws IOException {
+        return new CommandFailedException(
+                "node %d ended unexpectedly with exit code %d. The last lines of its log %s:"
+                        .formatted(node, process(node).exitCode(), logFile(node)),
+                ChildNode.lastLines(logFile(node), SHOWN_LINES),
+                null);
     }
 
     /** Kills a node as {@code kill -9} does, and returns when its process has ended. */

@@ -2,8 +2,8 @@
 package io.taffrail.cli.node;
 
 import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.StandardError;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
@@ -19,16 +19,16 @@ public final class NodeKeeper {
     private static final Duration LONG_LIFE = Duration.ofSeconds(10);
 
     private final LocalCluster cluster;
-    private final PrintStream err;
+    private final StandardError err;
     private final Duration pause;
     private final Duration longLife;
     private final Set<Integer> givenUp = new TreeSet<>();
 
-    public NodeKeeper(LocalCluster cluster, PrintStream err) {
+    public NodeKeeper(LocalCluster cluster, StandardError err) {
         this(cluster, err, PAUSE, LONG_LIFE);
     }
 
-    NodeKeeper(LocalCluster cluster, PrintStream err, Duration pause, Duration longLife) {
+    NodeKeeper(LocalCluster cluster, StandardError err, Duration pause, Duration longLife) {
         this.cluster = cluster;
         this.err = err;
         this.pause = pause;

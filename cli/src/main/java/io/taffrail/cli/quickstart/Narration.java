@@ -4,6 +4,7 @@ package io.taffrail.cli.quickstart;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Streams;
+import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.Locale;
 
@@ -22,7 +23,7 @@ final class Narration {
 
     void step(String what, Step step) throws IOException, InterruptedException {
         long started = System.nanoTime();
-        say(what + " ... ");
+        say(PlainText.line(what) + " ... ");
         String result;
         try {
             result = step.take();
@@ -32,7 +33,10 @@ final class Narration {
         }
         say(
                 String.format(
-                        Locale.ROOT, "%s, %.2f s%n", result, (System.nanoTime() - started) / 1e9));
+                        Locale.ROOT,
+                        "%s, %.2f s%n",
+                        PlainText.line(result),
+                        (System.nanoTime() - started) / 1e9));
     }
 
     void say(String text) throws IOException {

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -84,7 +85,8 @@ public final class QuickstartCommand implements Callable<Integer> {
                 }
                 cluster.keepLogs();
                 throw new CommandFailedException(
-                        e.getMessage() + "\nThe logs of the nodes are in " + cluster.directory(),
+                        e.getMessage(),
+                        List.of("The logs of the nodes are in " + cluster.directory()),
                         e);
             }
         }

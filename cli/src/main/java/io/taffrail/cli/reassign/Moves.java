@@ -132,9 +132,10 @@ final class Moves {
             table.writeTo(streams.out());
         }
         streams.err()
-                .printf(
-                        "dry run: partitions to change: %d, replicas to copy: %d%n",
-                        plan.reassignments().size(), plan.movedReplicaCount());
+                .println(
+                        String.format(
+                                "dry run: partitions to change: %d, replicas to copy: %d",
+                                plan.reassignments().size(), plan.movedReplicaCount()));
     }
 
     private static String ids(List<Integer> brokerIds) {

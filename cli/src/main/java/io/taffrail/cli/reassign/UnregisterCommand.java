@@ -38,10 +38,11 @@ public final class UnregisterCommand implements Callable<Integer> {
             streams.err().println("broker " + brokerId + " is unregistered");
             if (controller) {
                 streams.err()
-                        .printf(
-                                "node %1$d is still a controller: keep its data, or run 'taffrail"
-                                        + " cluster remove-controller %1$d'%n",
-                                brokerId);
+                        .println(
+                                String.format(
+                                        "node %1$d is still a controller: keep its data, or run 'taffrail"
+                                                + " cluster remove-controller %1$d'",
+                                        brokerId));
             }
         }
         return ExitCode.OK;

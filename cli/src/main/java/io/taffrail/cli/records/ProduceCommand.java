@@ -171,7 +171,7 @@ public final class ProduceCommand implements Callable<Integer> {
         } else {
             lines.sendTexts(messages);
         }
-        streams.err().println(lines.summary());
+        lines.summary().lines().forEach(streams.err()::println);
     }
 
     private static int maxMessageBytes(TopicDescription topic) {

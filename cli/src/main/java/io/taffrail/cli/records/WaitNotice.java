@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.records;
 
+import io.taffrail.cli.StandardError;
 import io.taffrail.client.TaffrailException;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -19,13 +19,15 @@ final class WaitNotice implements AutoCloseable {
     private static final Duration REMINDER = Duration.ofSeconds(30);
     private static final long LOOK_EVERY_MS = 250;
 
-    private final PrintStream err;
+    private final StandardError err;
     private final Supplier<Optional<TaffrailException>> lastFailure;
     private final Duration patience;
     private final CountDownLatch closed = new CountDownLatch(1);
 
     private WaitNotice(
-            PrintStream err, Supplier<Optional<TaffrailException>> lastFailure, Duration patience) {
+            StandardError err,
+            Supplier<Optional<TaffrailException>> lastFailure,
+            Duration patience) {
         this.err = err;
         this.lastFailure = lastFailure;
         this.patience = patience;
@@ -36,17 +38,19 @@ final class WaitNotice implements AutoCloseable {
      *
      * @param lastFailure returns why the last attempt failed, or empty if it succeeded
      */
-    static WaitNotice start(PrintStream err, Supplier<Optional<TaffrailException>> lastFailure) {
+    static WaitNotice start(StandardError err, Supplier<Optional<TaffrailException>> lastFailure) {
         return start(err, lastFailure, PATIENCE);
     }
 
     /**
-     * Starts checking, as {@link #start(PrintStream, Supplier)} does.
+     * Starts checking, as {@link #start(StandardError, Supplier)} does.
      *
      * @param patience how long the client may wait before the first message
      */
     static WaitNotice start(
-            PrintStream err, Supplier<Optional<TaffrailException>> lastFailure, Duration patience) {
+            StandardError err,
+            Supplier<Optional<TaffrailException>> lastFailure,
+            Duration patience) {
         WaitNotice notice = new WaitNotice(err, lastFailure, patience);
         Thread thread = new Thread(notice::look, "wait-notice");
         thread.setDaemon(true);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.top;
 
+import io.taffrail.model.PlainText;
+
 /** Line of the view, without control characters, which could garble the terminal. */
 record Line(Style style, String text) {
     /** Looks of a line. */
@@ -13,7 +15,7 @@ record Line(Style style, String text) {
     }
 
     Line {
-        text = text.replaceAll("\\p{Cntrl}+", " ");
+        text = PlainText.line(text);
     }
 
     static Line plain(String text) {

@@ -124,8 +124,9 @@ final class CreateCommand implements Callable<Integer> {
             return;
         }
         streams.err()
-                .printf(
-                        "created the topic '%s': partitions %d, replicas of each %d%n",
-                        topic.topic(), topic.partitionCount(), topic.replicationFactor());
+                .println(
+                        String.format(
+                                "created the topic '%s': partitions %d, replicas of each %d",
+                                topic.topic(), topic.partitionCount(), topic.replicationFactor()));
     }
 }

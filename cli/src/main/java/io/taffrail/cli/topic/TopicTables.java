@@ -10,6 +10,7 @@ import io.taffrail.client.admin.PartitionOffsets;
 import io.taffrail.client.admin.ReplicaDescription;
 import io.taffrail.client.admin.ReplicaDescription.State;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
@@ -30,7 +31,7 @@ public final class TopicTables {
                                 topic.topic(),
                                 topic.partitionCount(),
                                 topic.replicationFactor(),
-                                topic.partitioner(),
+                                PlainText.line(topic.partitioner()),
                                 topic.topicId());
         out.write(head.getBytes(UTF_8));
         if (!topic.configs().isEmpty()) {

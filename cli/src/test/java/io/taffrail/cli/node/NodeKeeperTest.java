@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.StandardError;
 import io.taffrail.cli.fake.FakeNode;
 import io.taffrail.cli.fake.FakeNodes;
 import java.io.ByteArrayOutputStream;
@@ -46,7 +47,8 @@ class NodeKeeperTest {
     }
 
     private NodeKeeper keeper(Duration longLife) {
-        return new NodeKeeper(cluster, new PrintStream(said, true, UTF_8), SOON, longLife);
+        return new NodeKeeper(
+                cluster, new StandardError(new PrintStream(said, true, UTF_8)), SOON, longLife);
     }
 
     @Test

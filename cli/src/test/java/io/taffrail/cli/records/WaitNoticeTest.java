@@ -4,6 +4,7 @@ package io.taffrail.cli.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.cli.StandardError;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.LogError;
 import java.io.OutputStream;
@@ -26,7 +27,8 @@ class WaitNoticeTest {
     @Test
     void saysWhyACommandWaits() {
         TaffrailException full = TaffrailException.of(LogError.DISK_FULL, "the disk is full");
-        try (WaitNotice notice = WaitNotice.start(err, () -> Optional.of(full), Duration.ZERO)) {
+        try (WaitNotice notice =
+                WaitNotice.start(new StandardError(err), () -> Optional.of(full), Duration.ZERO)) {
             assertThat(notice).isNotNull();
             assertThat(said)
                     .succeedsWithin(Duration.ofSeconds(60))

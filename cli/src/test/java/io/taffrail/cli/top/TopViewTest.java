@@ -218,6 +218,6 @@ class TopViewTest {
 
     @Test
     void linesHaveNoControlCharacters() {
-        assertThat(Line.plain("a\033[2Jb\nc").text()).isEqualTo("a [2Jb c");
+        assertThat(Line.plain("a\033[2Jb\nc\u009b").text()).isEqualTo("a\\u001b[2Jb\\nc\\u009b");
     }
 }
