@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -53,9 +54,9 @@ final class TaffrailCommand {
                     "Connect through these brokers, separated by commas. One that is running is"
                             + " enough. Default: the environment variable "
                             + VARIABLE
-                            + ", or "
+                            + ", else those of the profile, or "
                             + DEFAULT_ADDRESS
-                            + " if it is not set.",
+                            + " without a profile.",
             scope = ScopeType.INHERIT)
     private List<HostPort> bootstrap;
 
@@ -105,6 +106,9 @@ final class TaffrailCommand {
 
     private final Map<String, String> environment;
 
+    /** Null until it is needed. Read only once, because the file may be a pipe. */
+    private ClientProfile loaded;
+
     /** Creates the command with the environment variables of the process. */
     TaffrailCommand(Map<String, String> environment) {
         this.environment = environment;
@@ -116,10 +120,16 @@ final class TaffrailCommand {
      */
     List<HostPort> bootstrap() {
         if (bootstrap != null) {
+            if (bootstrap.isEmpty()) {
+                throw new ParameterException(spec.commandLine(), "--bootstrap names no address");
+            }
             return bootstrap;
         }
         String given = profile().bootstrap();
         try {
+            if (given.matches(",+")) {
+                throw new IllegalArgumentException("it names no address");
+            }
             return Stream.of(given.split(",")).map(HostPort::parseGiven).toList();
         } catch (IllegalArgumentException e) {
             throw new ParameterException(
@@ -144,8 +154,22 @@ final class TaffrailCommand {
                 .or(profile().credentials());
     }
 
-    private ClientProfile profile() {
-        return valid(() -> ClientProfile.load(Optional.ofNullable(profile), environment));
+    private synchronized ClientProfile profile() {
+        if (loaded == null) {
+            Optional<String> addresses =
+                    Optional.ofNullable(bootstrap)
+                            .map(
+                                    all ->
+                                            all.stream()
+                                                    .map(HostPort::toString)
+                                                    .collect(Collectors.joining(",")));
+            loaded =
+                    valid(
+                            () ->
+                                    ClientProfile.load(
+                                            Optional.ofNullable(profile), addresses, environment));
+        }
+        return loaded;
     }
 
     private <T> T valid(Supplier<T> reader) {

@@ -7,13 +7,26 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** Runner for the program inside the test's process, with its streams in memory. */
 public final class Cli {
+    /** Folder without profiles, so that commands do not read those of the developer. */
+    private static final String NO_PROFILES =
+            Path.of("target", "no-profiles").toAbsolutePath().toString();
+
     private Cli() {}
+
+    /** Returns these variables, and one that hides the developer's profiles. */
+    static Map<String, String> isolated(Map<String, String> variables) {
+        Map<String, String> all = new HashMap<>(variables);
+        all.putIfAbsent("XDG_CONFIG_HOME", NO_PROFILES);
+        return all;
+    }
 
     /** Result of a run. */
     @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -46,7 +59,7 @@ public final class Cli {
 
     /** Runs the program with the test's own stdout. */
     public static Result runInto(OutputStream out, byte[] in, Object... args) {
-        return runInto(out, System.getenv(), in, args);
+        return runInto(out, Map.of(), in, args);
     }
 
     private static Result runInto(
@@ -59,7 +72,7 @@ public final class Cli {
                                 out,
                                 new PrintStream(err, true, UTF_8),
                                 false),
-                        environment,
+                        isolated(environment),
                         Stream.of(args).map(Object::toString).toArray(String[]::new));
         return new Result(exitCode, new byte[0], err.toString(UTF_8));
     }

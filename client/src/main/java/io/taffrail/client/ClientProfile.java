@@ -1,22 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
-import com.google.common.base.Joiner;
-import java.io.FileInputStream;
-import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
+import java.util.Set;
 import java.util.function.Function;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
-import org.yaml.snakeyaml.error.YAMLException;
 
 /**
  * Cluster and credentials that the environment and the file {@code ~/.config/taffrail/config.yaml}
@@ -25,8 +16,9 @@ import org.yaml.snakeyaml.error.YAMLException;
  * @param bootstrap addresses of brokers, {@code host:port,host:port,…}
  */
 public record ClientProfile(String bootstrap, Credentials credentials) {
-    private static final List<String> KEYS =
-            List.of("bootstrap", "tls-ca", "tls-cert", "tls-key", "token-file");
+    private static final String DEFAULT = "default";
+    private static final String FILE_VARIABLE = "TAFFRAIL_CLIENT_CONFIG";
+    private static final String PROFILE_VARIABLE = "TAFFRAIL_PROFILE";
 
     /**
      * Reads a profile. Variables count before the file, unless the caller names a profile: then
@@ -34,48 +26,96 @@ public record ClientProfile(String bootstrap, Credentials credentials) {
      *
      * @param name empty means {@code TAFFRAIL_PROFILE}, or {@code default} if the file has that
      * @param environment usually {@link System#getenv()}
-     * @throws IllegalArgumentException if the file is invalid or lacks the profile
+     * @throws IllegalArgumentException if the file is invalid, lacks the profile, or leaves the
+     *     address in doubt
      */
     public static ClientProfile load(Optional<String> name, Map<String, String> environment) {
-        Function<String, Optional<String>> variables = key -> text(environment.get(key));
-        Path home = Path.of(variables.apply("HOME").orElse(System.getProperty("user.home")));
-        Optional<Path> given = variables.apply("TAFFRAIL_CLIENT_CONFIG").map(Path::of);
-        Path file =
-                given.orElse(
-                        variables
-                                .apply("XDG_CONFIG_HOME")
-                                .map(Path::of)
-                                .orElse(home.resolve(".config"))
-                                .resolve("taffrail/config.yaml"));
-        Optional<String> wanted = name.or(() -> variables.apply("TAFFRAIL_PROFILE"));
-        Map<?, ?> stored =
-                given.isPresent() || wanted.isPresent() || Files.exists(file)
-                        ? profile(file, wanted)
+        return load(name, Optional.empty(), environment);
+    }
+
+    /**
+     * Reads a profile as {@link #load(Optional, Map)} does.
+     *
+     * @param bootstrap addresses that count before all others, so that the profile needs none
+     */
+    public static ClientProfile load(
+            Optional<String> name, Optional<String> bootstrap, Map<String, String> environment) {
+        Path home = Path.of(variable(environment, "HOME").orElse(System.getProperty("user.home")));
+        Path usual =
+                variable(environment, "XDG_CONFIG_HOME")
+                        .map(Path::of)
+                        .orElse(home.resolve(".config"))
+                        .resolve("taffrail/config.yaml");
+        Optional<Path> given = variable(environment, FILE_VARIABLE).map(Path::of);
+        Optional<String> wanted = name.or(() -> variable(environment, PROFILE_VARIABLE));
+        ClientProfileFile file =
+                ClientProfileFile.read(
+                        given.orElse(usual), given.isPresent() || wanted.isPresent());
+        Map<String, String> stored =
+                wanted.isPresent() || file.names().contains(DEFAULT)
+                        ? file.profile(wanted.orElse(DEFAULT))
                         : Map.of();
-        String bootstrap = text(stored.get("bootstrap")).orElse("localhost:9650");
-        Credentials credentials =
-                credentials(
-                        key ->
-                                text(stored.get(key))
-                                        .map(
-                                                path ->
-                                                        path.startsWith("~/")
-                                                                ? home.resolve(path.substring(2))
-                                                                : file.resolveSibling(path)));
-        if (name.isPresent()) {
-            return new ClientProfile(bootstrap, credentials);
-        }
+        Map<String, String> overrides = name.isPresent() ? Map.of() : environment;
+        String address =
+                bootstrap
+                        .or(() -> variable(overrides, "TAFFRAIL_BOOTSTRAP"))
+                        .or(() -> wanted.map(profile -> address(file, profile)))
+                        .orElseGet(() -> defaultAddress(file, environment));
+        Function<String, Path> resolve =
+                path ->
+                        path.startsWith("~/")
+                                ? home.resolve(path.substring(2))
+                                : file.path().resolveSibling(path);
         return new ClientProfile(
-                variables.apply("TAFFRAIL_BOOTSTRAP").orElse(bootstrap),
-                credentials(
-                                key ->
-                                        variables
-                                                .apply(
-                                                        "TAFFRAIL_CLIENT_"
-                                                                + key.toUpperCase(Locale.ROOT)
-                                                                        .replace('-', '_'))
-                                                .map(Path::of))
-                        .or(credentials));
+                address,
+                credentials(key -> variable(overrides, variableOf(key)).map(Path::of))
+                        .or(credentials(key -> Optional.ofNullable(stored.get(key)).map(resolve))));
+    }
+
+    private static String address(ClientProfileFile file, String name) {
+        String address = file.profile(name).get("bootstrap");
+        if (address == null) {
+            throw new IllegalArgumentException(
+                    "%s: the profile '%s' has no bootstrap: add 'bootstrap: HOST:PORT' to it"
+                            .formatted(file.path(), name));
+        }
+        return address;
+    }
+
+    /** Returns the address if no profile is named. Fails at any sign that another one was meant. */
+    private static String defaultAddress(ClientProfileFile file, Map<String, String> environment) {
+        if (!file.names().isEmpty()) {
+            requireNotEmpty(environment, FILE_VARIABLE);
+        }
+        if (!Set.of(DEFAULT).containsAll(file.names())) {
+            requireNotEmpty(environment, PROFILE_VARIABLE);
+        }
+        if (file.names().contains(DEFAULT)) {
+            return address(file, DEFAULT);
+        }
+        file.names().forEach(file::profile); // finds profiles that are one level too deep
+        if (variable(environment, FILE_VARIABLE).isPresent()
+                || file.names().stream().anyMatch(DEFAULT::equalsIgnoreCase)) {
+            throw file.lacks(DEFAULT);
+        }
+        Path misnamed = file.path().resolveSibling("config.yml");
+        if (file.names().isEmpty() && Files.exists(misnamed)) {
+            throw new IllegalArgumentException(misnamed + " is not read: rename it to config.yaml");
+        }
+        return "localhost:9650";
+    }
+
+    private static void requireNotEmpty(Map<String, String> environment, String name) {
+        if (environment.containsKey(name) && variable(environment, name).isEmpty()) {
+            throw new IllegalArgumentException(
+                    "the environment variable "
+                            + name
+                            + " is empty, so it is unclear which cluster is meant: set or unset it");
+        }
+    }
+
+    private static String variableOf(String key) {
+        return "TAFFRAIL_CLIENT_" + key.toUpperCase(Locale.ROOT).replace('-', '_');
     }
 
     /** Returns default settings for this profile. */
@@ -84,16 +124,11 @@ public record ClientProfile(String bootstrap, Credentials credentials) {
     }
 
     /**
-     * Returns a value as text. An empty one counts as not set, because Compose and CI systems set
+     * Returns a variable. An empty one counts as not set, because Compose and CI systems set
      * variables so.
      */
-    private static Optional<String> text(Object value) {
-        return Optional.ofNullable(
-                        value instanceof List<?> list
-                                ? Joiner.on(',').skipNulls().join(list)
-                                : value)
-                .map(Object::toString)
-                .filter(text -> !text.isBlank());
+    private static Optional<String> variable(Map<String, String> environment, String name) {
+        return Optional.ofNullable(environment.get(name)).filter(text -> !text.isBlank());
     }
 
     private static Credentials credentials(Function<String, Optional<Path>> files) {
@@ -102,43 +137,5 @@ public record ClientProfile(String bootstrap, Credentials credentials) {
                 files.apply("tls-cert"),
                 files.apply("tls-key"),
                 files.apply("token-file"));
-    }
-
-    private static Map<?, ?> profile(Path file, Optional<String> name) {
-        Map<String, Map<?, ?>> profiles = new TreeMap<>();
-        mapping(file, parse(file))
-                .forEach((key, value) -> profiles.put(String.valueOf(key), mapping(file, value)));
-        if (name.isPresent() && !profiles.containsKey(name.get())) {
-            throw new IllegalArgumentException(
-                    "%s has no profile '%s', only %s"
-                            .formatted(file, name.get(), profiles.keySet()));
-        }
-        Map<?, ?> profile = profiles.getOrDefault(name.orElse("default"), Map.of());
-        for (Object key : profile.keySet()) {
-            if (!KEYS.contains(String.valueOf(key))) {
-                throw new IllegalArgumentException(
-                        "%s: there is no key '%s', only %s".formatted(file, key, KEYS));
-            }
-        }
-        return profile;
-    }
-
-    private static Object parse(Path file) {
-        try (InputStream in = new FileInputStream(file.toFile())) {
-            return new Yaml(new SafeConstructor(new LoaderOptions())).load(in);
-        } catch (IOException e) {
-            throw new IllegalArgumentException("cannot read the profiles: " + e.getMessage(), e);
-        } catch (YAMLException e) {
-            throw new IllegalArgumentException(file + " is not valid YAML: " + e.getMessage(), e);
-        }
-    }
-
-    private static Map<?, ?> mapping(Path file, Object value) {
-        if (value != null && !(value instanceof Map)) {
-            throw new IllegalArgumentException(
-                    file
-                            + " must contain names of profiles, such as 'default:', each with its keys indented below");
-        }
-        return value == null ? Map.of() : (Map<?, ?>) value;
     }
 }

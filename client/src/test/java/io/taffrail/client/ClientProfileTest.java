@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -13,6 +14,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ClientProfileTest {
     @TempDir private Path home;
@@ -67,6 +71,77 @@ class ClientProfileTest {
                                         .withCa(folder.resolve("ca"))
                                         .withCertificate(Path.of("c"), Path.of("k"))));
         assertThat(load("prod")).isEqualTo(new ClientProfile("b:1,c:1", Credentials.NONE));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+        prod:                                           | prod | has no bootstrap
+        default: {tls-ca: ca}                           |      | has no bootstrap
+        default: {bootstrap: []}                        |      | has no bootstrap
+        default: {bootstrap: {a: 1}}                    |      | must be
+        default: {bootstrap: a:1, tls-ca: [a, b]}       |      | must be
+        default: {bootstrap: a:1, bootstrap: b:1}       |      | duplicate key bootstrap
+        {p: {bootstrap: a:1}, p: {bootstrap: b:1}}      | p    | duplicate key p
+        profiles: {default: {bootstrap: a:1}}           |      | there is no key 'default'
+        Default: {bootstrap: a:1}                       |      | has no profile 'default'
+        """)
+    void refusesAnAmbiguousOrIncompleteProfile(String text, String name, String reason)
+            throws IOException {
+        write(text);
+
+        assertThatThrownBy(() -> load(name))
+                .hasMessageContaining(reason)
+                .hasMessageNotContaining("\n");
+    }
+
+    @Test
+    void usesLocalhostOnlyIfNothingPointsElsewhere() throws IOException {
+        write("prod: {bootstrap: 'b:1'}");
+        assertThat(load(null).bootstrap()).isEqualTo("localhost:9650");
+
+        Path other = Files.move(folder.resolve("config.yaml"), folder.resolve("config.yml"));
+        assertThatThrownBy(() -> load(null)).hasMessageContaining("rename");
+        Files.createSymbolicLink(folder.resolve("config.yaml"), home.resolve("gone"));
+        assertThatThrownBy(() -> load(null)).hasMessageContaining("cannot read");
+        environment.put("TAFFRAIL_CLIENT_CONFIG", other.toString());
+        assertThatThrownBy(() -> load(null)).hasMessageContaining("has no profile 'default'");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"TAFFRAIL_PROFILE", "TAFFRAIL_CLIENT_CONFIG"})
+    void emptyVariableDoesNotChooseAmongClusters(String variable) {
+        environment.put(variable, "");
+        assertThatThrownBy(() -> load(null)).hasMessageContaining(variable + " is empty");
+
+        environment.put("TAFFRAIL_BOOTSTRAP", "d:1");
+        assertThat(load(null).bootstrap()).isEqualTo("d:1");
+    }
+
+    @Test
+    void readsNamesAsTheyAreWrittenAndMergesKeys() throws IOException {
+        write(
+                "no: &base {bootstrap: 'a:1', tls-ca: ca}\n1.10: {<<: *base, bootstrap: 'b:1', tls-ca: null}");
+
+        assertThat(load("no").bootstrap()).isEqualTo("a:1");
+        assertThat(load("1.10")).isEqualTo(new ClientProfile("b:1", Credentials.NONE));
+    }
+
+    @Test
+    void profileNeedsNoAddressIfTheCallerHasOne() throws IOException {
+        write("prod: {tls-ca: ca}");
+
+        assertThat(ClientProfile.load(Optional.of("prod"), Optional.of("d:1"), environment))
+                .isEqualTo(new ClientProfile("d:1", Credentials.NONE.withCa(folder.resolve("ca"))));
+    }
+
+    @Test
+    void namesAWrongEncoding() throws IOException {
+        Files.writeString(folder.resolve("config.yaml"), "# Zürich\n", StandardCharsets.ISO_8859_1);
+
+        assertThatThrownBy(() -> load(null)).hasMessageEndingWith("save it as UTF-8");
     }
 
     @Test
