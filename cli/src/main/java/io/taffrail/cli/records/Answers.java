@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.records;
 
+import io.taffrail.cli.CommandFailedException;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.RecordMetadata;
@@ -18,6 +19,7 @@ public final class Answers {
 
     private final Producer producer;
     private long sent;
+    private long lastNumber;
     private long acknowledged;
     private final List<Long> failed = new ArrayList<>();
     private Failure first;
@@ -32,7 +34,9 @@ public final class Answers {
     public record Failure(long number, Throwable cause) {
         /** Returns false if the record is certainly not stored. */
         boolean maybeStored() {
-            return !(cause instanceof TaffrailException known) || known.maybeStored();
+            return cause instanceof TaffrailException known
+                    ? known.maybeStored()
+                    : !(cause instanceof CommandFailedException);
         }
     }
 
@@ -60,7 +64,13 @@ public final class Answers {
     }
 
     private synchronized long count() {
-        return ++sent;
+        sent++;
+        return ++lastNumber;
+    }
+
+    /** Leaves out a number, for a line that is no record. */
+    synchronized void skip() {
+        lastNumber++;
     }
 
     private synchronized void take(long number, Throwable thrown) {
@@ -81,9 +91,9 @@ public final class Answers {
         }
     }
 
-    /** Counts a record as failed that could not be sent. */
-    synchronized void fail(long number, Throwable cause) {
-        keepFirst(new Failure(number, cause));
+    /** Counts the next record as failed, because it could not be sent. */
+    synchronized void failNext(String why) {
+        keepFirst(new Failure(lastNumber + 1, new CommandFailedException(why)));
     }
 
     private void keepFirst(Failure failure) {
@@ -120,7 +130,7 @@ public final class Answers {
             return "";
         }
         List<Long> gaps = new ArrayList<>(failed);
-        gaps.add(sent + 1);
+        gaps.add(lastNumber + 1);
         gaps.sort(null);
         List<String> ranges = new ArrayList<>();
         for (int n = 1; n < gaps.size(); n++) {
@@ -132,7 +142,7 @@ public final class Answers {
         }
         int shown = Math.min(ranges.size(), MOST_RANGES);
         return String.join(", ", ranges.subList(0, shown))
-                + (shown < ranges.size() ? " and more, up to " + sent : "");
+                + (shown < ranges.size() ? " and more, up to " + lastNumber : "");
     }
 
     private static String range(long from, long to) {

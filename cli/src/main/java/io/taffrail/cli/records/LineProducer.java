@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.ProgressLine;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.records.JsonRecordReader.InvalidRecordException;
 import io.taffrail.cli.records.LineReader.LineTooLongException;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
@@ -56,18 +57,23 @@ public final class LineProducer {
      * @throws CommandFailedException with the first line that is not stored
      */
     public long sendLines(InputStream in) throws IOException, InterruptedException {
-        LineReader lines = new LineReader(in, MAX_LINE_BYTES, maker.readsText());
+        int maxLineBytes = maker.readsJson() ? MAX_LINE_BYTES / 3 * 4 : MAX_LINE_BYTES; // base64
+        LineReader lines = new LineReader(in, maxLineBytes, maker.readsText());
         try {
             while (answers.firstFailure().isEmpty() && lines.next()) {
-                send(maker.ofLine(lines), lines.line().remaining() + 1);
+                if (maker.readsJson() && lines.isBlank()) {
+                    answers.skip();
+                } else {
+                    send(maker.ofLine(lines), lines.line().remaining() + 1);
+                }
                 progress.show(this::text);
             }
         } catch (LineTooLongException e) {
-            answers.fail(
-                    e.lineNumber(),
-                    new CommandFailedException("it is longer than " + MAX_LINE_BYTES + " bytes"));
+            answers.failNext("it is longer than " + maxLineBytes + " bytes");
+        } catch (InvalidRecordException e) {
+            answers.failNext(e.getMessage());
         } finally {
-            remarks = lines.remarks();
+            remarks = maker.readsJson() ? List.of() : lines.remarks();
             finish();
         }
         requireAllStored("line");
@@ -96,7 +102,11 @@ public final class LineProducer {
         for (String text : texts) {
             if (answers.firstFailure().isEmpty()) {
                 byte[] value = text.getBytes(UTF_8);
-                send(maker.ofValue(value), value.length);
+                try {
+                    send(maker.ofText(value), value.length);
+                } catch (InvalidRecordException e) {
+                    answers.failNext(e.getMessage());
+                }
             }
         }
         finish();

@@ -209,6 +209,16 @@ public final class LineReader {
         return line;
     }
 
+    /** Returns whether the line has only spaces and tabs. */
+    boolean isBlank() {
+        for (int at = line.position(); at < line.limit(); at++) {
+            if (bytes[at] != ' ' && bytes[at] != '\t') {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Returns the number of the current line, from 1. */
     public long lineNumber() {
         return number;

@@ -70,6 +70,16 @@ public final class ProduceCommand implements Callable<Integer> {
             description = "Append TEXT instead of lines. Can be repeated.")
     private List<String> messages = List.of();
 
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            defaultValue = "value",
+            description =
+                    "Input format: value or json. json reads what 'consume --format json' writes,"
+                            + " and keeps keys, values, headers and timestamps, but not"
+                            + " partitions and offsets. Default: ${DEFAULT-VALUE}.")
+    private InputFormat format;
+
     @Option(names = "--key", paramLabel = "K", description = "Use this key for every record.")
     private String key;
 
@@ -190,6 +200,10 @@ public final class ProduceCommand implements Callable<Integer> {
         if (!messages.isEmpty() && file != null) {
             throw wrong("--message and FILE cannot be used together");
         }
+        if (format == InputFormat.JSON
+                && (key != null || keySeparator != null || nullText != null)) {
+            throw wrong("--format json cannot be used with --key, --key-separator or --null");
+        }
         if (key != null && keySeparator != null) {
             throw wrong("--key and --key-separator cannot be used together");
         }
@@ -201,6 +215,7 @@ public final class ProduceCommand implements Callable<Integer> {
         }
         return new RecordMaker(
                 topic,
+                format,
                 optionalPartition(),
                 bytes(key),
                 bytes(keySeparator),

@@ -3,9 +3,11 @@ package io.taffrail.cli.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.records.JsonRecordReader.InvalidRecordException;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.model.batch.RecordHeader;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -14,6 +16,7 @@ import java.util.OptionalInt;
 /** Converter from lines to records. */
 public final class RecordMaker {
     private final String topic;
+    private final InputFormat format;
     private final OptionalInt partition;
     private final Optional<byte[]> key;
     private final Optional<byte[]> keySeparator;
@@ -34,12 +37,14 @@ public final class RecordMaker {
      */
     RecordMaker(
             String topic,
+            InputFormat format,
             OptionalInt partition,
             Optional<byte[]> key,
             Optional<byte[]> keySeparator,
             Optional<byte[]> nullText,
             List<RecordHeader> headers) {
         this.topic = topic;
+        this.format = format;
         this.partition = partition;
         this.key = key;
         this.keySeparator = keySeparator;
@@ -51,6 +56,7 @@ public final class RecordMaker {
     public static RecordMaker ofValues(String topic) {
         return new RecordMaker(
                 topic,
+                InputFormat.VALUE,
                 OptionalInt.empty(),
                 Optional.empty(),
                 Optional.empty(),
@@ -59,11 +65,15 @@ public final class RecordMaker {
     }
 
     /**
-     * Returns whether lines are searched for keys or tombstones, and therefore read as text.
-     * Otherwise they are values, byte for byte.
+     * Returns whether lines are JSON or searched for keys or tombstones, and therefore read as
+     * text. Otherwise they are values, byte for byte.
      */
     boolean readsText() {
-        return keySeparator.isPresent() || nullText.isPresent();
+        return readsJson() || keySeparator.isPresent() || nullText.isPresent();
+    }
+
+    boolean readsJson() {
+        return format == InputFormat.JSON;
     }
 
     /** Returns an upper limit for the size of the headers of each record. */
@@ -87,30 +97,39 @@ public final class RecordMaker {
     }
 
     /** Returns a record for the reader's current line. */
-    ProducerRecord ofLine(LineReader lines) {
+    ProducerRecord ofLine(LineReader lines) throws InvalidRecordException {
         ByteBuffer line = lines.line();
         int split = keySeparator.isPresent() ? lines.indexOf(keySeparator.get()) : -1;
         if (split < 0) {
             linesWithoutKey += keySeparator.isPresent() ? 1 : 0;
-            return record(key.orElse(null), copy(line, line.position(), line.limit()));
+            return ofText(copy(line, line.position(), line.limit()));
         }
         byte[] ownKey = copy(line, line.position(), split);
         keysNotUtf8 += isUtf8(ownKey) ? 0 : 1;
         return record(ownKey, copy(line, split + keySeparator.get().length, line.limit()));
     }
 
-    /** Returns a record with this value. */
-    ProducerRecord ofValue(byte[] value) {
-        return record(key.orElse(null), value);
+    /** Returns a record for a text that is not split into key and value. */
+    ProducerRecord ofText(byte[] text) throws InvalidRecordException {
+        return readsJson()
+                ? withOptions(JsonRecordReader.read(topic, text))
+                : record(key.orElse(null), text);
     }
 
     private ProducerRecord record(byte[] recordKey, byte[] value) {
         boolean tombstone = nullText.isPresent() && Arrays.equals(nullText.get(), value);
-        ProducerRecord record = ProducerRecord.of(topic, recordKey, tombstone ? null : value);
-        if (partition.isPresent()) {
-            record = record.withPartition(partition.getAsInt());
+        return withOptions(ProducerRecord.of(topic, recordKey, tombstone ? null : value));
+    }
+
+    private ProducerRecord withOptions(ProducerRecord given) {
+        ProducerRecord record =
+                partition.isPresent() ? given.withPartition(partition.getAsInt()) : given;
+        if (headers.isEmpty()) {
+            return record;
         }
-        return headers.isEmpty() ? record : record.withHeaders(headers);
+        List<RecordHeader> all = new ArrayList<>(record.headers());
+        all.addAll(headers);
+        return record.withHeaders(all);
     }
 
     private static boolean isUtf8(byte[] bytes) {
