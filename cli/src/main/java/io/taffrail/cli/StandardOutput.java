@@ -27,6 +27,7 @@ public final class StandardOutput extends OutputStream {
     private static final int POLLHUP = 16;
 
     private final OutputStream target;
+    private volatile boolean pipeBroken;
     private volatile Optional<Poll> poll; // empty: cannot detect that the reader has left
 
     StandardOutput(OutputStream target) {
@@ -63,6 +64,16 @@ public final class StandardOutput extends OutputStream {
         return false;
     }
 
+    /** Returns whether the reader is known to have closed the pipe. Does not wait. */
+    public boolean hasReaderLeft() {
+        try {
+            return pipeBroken || awaitReaderGone(Duration.ZERO);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
     private static Optional<Poll> findPoll() {
         try {
             Method poll =
@@ -94,7 +105,8 @@ public final class StandardOutput extends OutputStream {
         try {
             target.write(bytes, offset, length);
         } catch (IOException e) {
-            throw String.valueOf(e.getMessage()).contains("Broken pipe")
+            pipeBroken = String.valueOf(e.getMessage()).contains("Broken pipe");
+            throw pipeBroken
                     ? new ReaderGoneException(e)
                     : new CommandFailedException("cannot write to stdout: " + e.getMessage(), e);
         }

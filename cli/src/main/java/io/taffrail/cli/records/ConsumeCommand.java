@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -42,6 +43,8 @@ import picocli.CommandLine.Spec;
             "With --group, several of these commands share the records of the topic, and the next"
                     + " one continues where they stopped. Start and stop them at any time. Records"
                     + " that a killed command had not committed are written again by another."
+                    + " A record is committed once stdout has taken it, even if the reader of a"
+                    + " pipe never processes it."
         })
 public final class ConsumeCommand implements Callable<Integer> {
     private static final int MOST_RECORDS_AT_ONCE = 10_000;
@@ -95,7 +98,10 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     @Option(
             names = "--until-end",
-            description = "Stop where the partitions ended when the command started.")
+            description =
+                    "Stop where the partitions ended when the command started. With --group,"
+                            + " stop when the group has come that far; records that arrive"
+                            + " meanwhile may be written too.")
     private boolean untilEnd;
 
     @Option(
@@ -158,16 +164,26 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     private void consumeInGroup(TaffrailClient client, RecordFormat recordFormat)
             throws IOException {
-        TopicCheck.requirePartition(client.admin(), topic, OptionalInt.empty());
+        List<PartitionRef> partitions = partitions(client);
+        Predicate<GroupConsumer> atEnd =
+                untilEnd ? groupEnd(client, partitions)::isReached : member -> false;
         GroupConsumerSettings settings =
                 GroupConsumerSettings.defaults().withAutoCommit(false).withStart(start());
-        try (GroupConsumer consumer = client.newGroupConsumer(group, List.of(topic), settings);
-                Interruption interruption = Interruption.listen(streams, consumer::wakeup)) {
+        GroupConsumer consumer = client.newGroupConsumer(group, List.of(topic), settings);
+        // The member must leave first: after a signal, closing the interruption ends the process.
+        try (Interruption interruption = Interruption.listen(streams, consumer::wakeup);
+                consumer) {
             WaitNotice notice = WaitNotice.start(streams.err(), consumer::lastFailure);
             try (notice) {
                 new GroupConsumption(consumer, recordFormat, maxRecords)
-                        .run(streams.out(), interruption::asked);
+                        .run(streams, () -> interruption.asked() || atEnd.test(consumer));
             }
+        }
+    }
+
+    private GroupEnd groupEnd(TaffrailClient client, List<PartitionRef> partitions) {
+        try (Consumer lookup = client.newConsumer()) {
+            return new GroupEnd(client.admin(), group, topic, lookup.endOffsets(partitions));
         }
     }
 
@@ -185,11 +201,13 @@ public final class ConsumeCommand implements Callable<Integer> {
         if (partition != null && partition < 0) {
             throw wrong("--partition must not be negative");
         }
-        if (group != null && (partition != null || untilEnd)) {
-            throw wrong("--group cannot be used with --partition or --until-end");
+        if (group != null && partition != null) {
+            throw wrong("--group cannot be used with --partition");
         }
         if (group != null && from instanceof StartFrom.AtOffset) {
-            throw wrong("--group cannot start at an offset: use 'taffrail group reset'");
+            throw wrong(
+                    "--group cannot start at an offset: first run"
+                            + " 'taffrail group reset GROUP --topic TOPIC --to OFFSET'");
         }
         if (tail != null && from != null) {
             throw wrong("--from and --tail cannot be used together");

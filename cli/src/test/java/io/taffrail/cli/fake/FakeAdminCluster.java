@@ -33,7 +33,7 @@ public final class FakeAdminCluster implements AutoCloseable {
     private ClusterHealth health = ClusterHealth.getDefaultInstance();
 
     /** Returns the brokers with their topics. */
-    FakeCluster logs() {
+    public FakeCluster logs() {
         return logs;
     }
 

@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.cli.Cli;
 import io.taffrail.cli.fake.FakeAdminCluster;
+import io.taffrail.testsupport.fake.FakeGroups;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests the program as a process that is ended by a signal or by the reader of its output. */
 class InterruptedConsumeTest {
@@ -65,8 +68,35 @@ class InterruptedConsumeTest {
         }
     }
 
-    private static Process start(FakeAdminCluster cluster) throws IOException {
-        return new ProcessBuilder(
+    @Timeout(120)
+    @Test
+    void memberLeavesItsGroupBeforeASignalEndsTheProcess() throws Exception {
+        try (FakeAdminCluster cluster = new FakeAdminCluster()) {
+            cluster.createTopic("one", 1);
+            FakeGroups groups = cluster.logs().groups();
+            Process consume = start(cluster, "--group", "g");
+            try {
+                Cli.run("produce", "one", "--message", "a", "--bootstrap", cluster.bootstrap());
+                while (groups.committed("one", 0) < 1) {
+                    assertThat(consume.waitFor(20, TimeUnit.MILLISECONDS)).isFalse();
+                }
+                synchronized (groups) { // delays the coordinator's answer
+                    consume.toHandle().destroy();
+                    assertThat(consume.waitFor(1, TimeUnit.SECONDS))
+                            .as("ended without the answer")
+                            .isFalse();
+                }
+                assertThat(consume.waitFor(60, TimeUnit.SECONDS)).isTrue();
+                assertThat(groups.members()).isEmpty();
+            } finally {
+                consume.destroyForcibly();
+            }
+        }
+    }
+
+    private static Process start(FakeAdminCluster cluster, String... options) throws IOException {
+        ProcessBuilder builder =
+                new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         // Otherwise logback reports the several configuration files in the tests'
@@ -79,8 +109,8 @@ class InterruptedConsumeTest {
                         "consume",
                         "one",
                         "--bootstrap",
-                        cluster.bootstrap())
-                .redirectErrorStream(true)
-                .start();
+                        cluster.bootstrap());
+        builder.command().addAll(List.of(options));
+        return builder.redirectErrorStream(true).start();
     }
 }
