@@ -32,7 +32,10 @@ import picocli.CommandLine.Spec;
         parameterListHeading = "%n",
         descriptionHeading = "%n",
         footerHeading = "%n",
-        footer = "Exit codes: 0 success, 1 failure, 2 invalid arguments.",
+        footer = {
+            "Sizes, rates and durations take units, such as 512MiB, 50MB/s, 30s or 7d.",
+            "Exit codes: 0 success, 1 failure, 2 invalid arguments."
+        },
         scope = ScopeType.INHERIT)
 final class TaffrailCommand {
     private static final String VARIABLE = "TAFFRAIL_BOOTSTRAP";

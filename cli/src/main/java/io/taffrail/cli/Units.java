@@ -1,53 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli;
 
+import io.taffrail.model.config.Quantity;
+import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
 
-/** Parser for durations and sizes as users type them, such as 7d and 1GiB. */
+/** Converters for options with sizes, rates and durations, which {@link Quantity} reads. */
 public final class Units {
-    private static final Pattern FORM = Pattern.compile("([0-9]+) ?([A-Za-z]+)");
-
-    private static final Map<String, Long> MILLIS =
-            Map.of(
-                    "ms", 1L,
-                    "s", 1_000L,
-                    "m", 60_000L,
-                    "min", 60_000L,
-                    "h", 3_600_000L,
-                    "d", 86_400_000L,
-                    "w", 604_800_000L);
-
-    private static final Map<String, Long> BYTES = bytes();
-
     private Units() {}
 
-    private static Map<String, Long> bytes() {
-        Map<String, Long> bytes = new LinkedHashMap<>(Map.of("B", 1L));
-        long thousands = 1;
-        for (String prefix : new String[] {"k", "M", "G", "T"}) {
-            thousands *= 1_000;
-            bytes.put(prefix, thousands); // --throttle accepts this form too
-            bytes.put(prefix + "B", thousands);
+    /** Converter for a size. */
+    public static final class Bytes implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            return parse(Quantity.BYTES, text);
         }
-        long binary = 1;
-        for (String prefix : new String[] {"Ki", "Mi", "Gi", "Ti"}) {
-            binary <<= 10;
-            bytes.put(prefix, binary);
-            bytes.put(prefix + "B", binary);
+    }
+
+    /** Converter for a size below 2 GiB. */
+    public static final class IntBytes implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            return parseInt(Quantity.BYTES, text);
         }
-        return Map.copyOf(bytes);
+    }
+
+    /** Converter for bytes per second. */
+    public static final class ByteRate implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            long rate = parse(Quantity.BYTES_PER_SECOND, text);
+            if (rate < 0) {
+                throw wrong(text, "at least 0");
+            }
+            return rate;
+        }
+    }
+
+    /** Converter for records or requests per second. */
+    public static final class Rate implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String text) {
+            return parse(Quantity.PER_SECOND, text);
+        }
+    }
+
+    /** Converter for a duration in seconds. */
+    public static final class Seconds implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            return parseInt(Quantity.SECONDS, text);
+        }
+    }
+
+    /** Converter for a duration in milliseconds. */
+    public static final class Millis implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            return parseInt(Quantity.MILLISECONDS, text);
+        }
+    }
+
+    /** Converter for an age. It needs a unit, because a number alone could mean records. */
+    public static final class Age implements ITypeConverter<Duration> {
+        @Override
+        public Duration convert(String text) {
+            if (!Quantity.hasUnit(text)) {
+                throw wrong(text, "an age such as 90m or 1d");
+            }
+            return Duration.ofMillis(parse(Quantity.MILLISECONDS, text));
+        }
     }
 
     /**
-     * Converts values to the units in the names of the settings. Settings that end in {@code .ms}
-     * accept durations, and those that end in {@code .bytes} accept sizes. All others stay
-     * unchanged.
+     * Converts the values of a topic's settings to the units in their names.
      *
-     * @throws IllegalArgumentException with the name of a setting whose unit is unknown
+     * @throws IllegalArgumentException with the name of a setting whose value cannot be read
      */
     public static Map<String, String> plain(Map<String, String> settings) {
         Map<String, String> plain = new LinkedHashMap<>();
@@ -56,40 +88,36 @@ public final class Units {
     }
 
     private static String plain(String key, String value) {
-        Optional<Long> number = Optional.empty();
-        if (key.endsWith(".ms")) {
-            number = parse(key, value, MILLIS, "ms, s, m, h, d or w, as in 7d");
-        } else if (key.endsWith(".bytes")) {
-            number = parse(key, value, BYTES, "kB, MB, GB, KiB, MiB or GiB, as in 512MiB");
-        }
-        return number.map(String::valueOf).orElse(value);
-    }
-
-    /** Returns a duration in milliseconds, or empty if the text is not a duration. */
-    public static Optional<Long> millis(String text) {
-        Matcher matcher = FORM.matcher(text);
-        return matcher.matches() && MILLIS.containsKey(matcher.group(2))
-                ? parse("the time", text, MILLIS, "")
-                : Optional.empty();
-    }
-
-    private static Optional<Long> parse(
-            String name, String value, Map<String, Long> units, String allowed) {
-        Matcher matcher = FORM.matcher(value);
-        if (!matcher.matches()) {
-            return Optional.empty(); // a plain number, or a value that the cluster will reject
-        }
-        Long unit = units.get(matcher.group(2));
-        if (unit == null) {
-            throw new IllegalArgumentException(
-                    "%s is '%s', but must be a number alone, or with %s"
-                            .formatted(name, value, allowed));
-        }
         try {
-            return Optional.of(Math.multiplyExact(Long.parseLong(matcher.group(1)), unit));
-        } catch (ArithmeticException | NumberFormatException e) {
+            return Quantity.plain(key, value);
+        } catch (IllegalArgumentException e) {
             throw new IllegalArgumentException(
-                    "%s is '%s', which is too large".formatted(name, value), e);
+                    "%s is '%s', but must be %s".formatted(key, value, e.getMessage()), e);
         }
+    }
+
+    private static long parse(Quantity quantity, String text) {
+        try {
+            return quantity.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw wrong(text, e.getMessage());
+        }
+    }
+
+    private static int parseInt(Quantity quantity, String text) {
+        long value = parse(quantity, text);
+        if (value != (int) value) {
+            throw wrong(
+                    text,
+                    "from 0 to "
+                            + Integer.MAX_VALUE
+                            + " "
+                            + quantity.name().toLowerCase(Locale.ROOT));
+        }
+        return (int) value;
+    }
+
+    private static TypeConversionException wrong(String text, String allowed) {
+        return new TypeConversionException("'" + text + "' must be " + allowed);
     }
 }

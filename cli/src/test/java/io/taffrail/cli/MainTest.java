@@ -179,7 +179,7 @@ class MainTest {
                 Arguments.of(
                         List.of("cluster", "reassign", "--file", "f", "--topic", "t"),
                         "cannot be used together"),
-                Arguments.of(List.of("cluster", "reassign", "--throttle", "5 MB"), "5 MB"),
+                Arguments.of(List.of("cluster", "reassign", "--throttle", "5 Mbit"), "5 Mbit"),
                 Arguments.of(List.of("cluster", "reassign", "--dry-run"), "--dry-run needs"),
                 Arguments.of(List.of("cluster", "elect", "--unclean"), "--topic"),
                 Arguments.of(List.of("cluster", "add-controller"), "NODE"),
@@ -232,10 +232,12 @@ class MainTest {
         Cli.Result help = Cli.runWith(Map.of("TAFFRAIL_BOOTSTRAP", ""), "version");
 
         assertThat(help.exitCode()).as(help.err()).isZero();
-        assertThat(new TaffrailCommand(Map.of("TAFFRAIL_BOOTSTRAP", " ")).bootstrap())
+        assertThat(new TaffrailCommand(Cli.isolated(Map.of("TAFFRAIL_BOOTSTRAP", " "))).bootstrap())
                 .containsExactly(new HostPort("localhost", 9650));
         assertThat(
-                        new TaffrailCommand(Map.of("TAFFRAIL_BOOTSTRAP", "a:1, http://b:2/"))
+                        new TaffrailCommand(
+                                        Cli.isolated(
+                                                Map.of("TAFFRAIL_BOOTSTRAP", "a:1, http://b:2/")))
                                 .bootstrap())
                 .containsExactly(new HostPort("a", 1), new HostPort("b", 2));
     }

@@ -152,7 +152,7 @@ final class ConfigTable {
     static final ConfigKey<Long> CATCH_UP_RATE =
             new ConfigKey<>(
                     "replica.catch.up.bytes.per.second",
-                    ValueType.bytes(0, 1L << 40),
+                    ValueType.byteRate(0, 1L << 40),
                     Long.toString(100 * MIB),
                     "Maximum rate at which this broker receives data for all its replicas that"
                             + " are not in sync, unless a reassignment sets another limit. 0: no"

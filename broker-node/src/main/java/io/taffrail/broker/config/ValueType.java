@@ -2,6 +2,7 @@
 package io.taffrail.broker.config;
 
 import io.taffrail.model.HostPort;
+import io.taffrail.model.config.Quantity;
 import io.taffrail.model.config.TopicSetting;
 import java.net.URI;
 import java.nio.file.Files;
@@ -60,19 +61,35 @@ record ValueType<T>(String allowed, Function<String, T> parser) {
     }
 
     static ValueType<Long> bytes(long least, long most) {
-        return of(
-                least + " to " + most + " bytes",
-                text -> require(Long.parseLong(text), value -> value >= least && value <= most));
+        return quantity(Quantity.BYTES, least, most, "bytes");
+    }
+
+    static ValueType<Long> byteRate(long least, long most) {
+        return quantity(Quantity.BYTES_PER_SECOND, least, most, "bytes");
     }
 
     static ValueType<Duration> millis(Duration least, Duration most) {
-        return of(
-                least.toMillis() + " to " + most.toMillis() + " milliseconds",
-                text ->
-                        require(
-                                Duration.ofMillis(Long.parseLong(text)),
-                                value ->
-                                        value.compareTo(least) >= 0 && value.compareTo(most) <= 0));
+        ValueType<Long> millis =
+                quantity(Quantity.MILLISECONDS, least.toMillis(), most.toMillis(), "milliseconds");
+        return new ValueType<>(millis.allowed(), millis.parser().andThen(Duration::ofMillis));
+    }
+
+    private static ValueType<Long> quantity(Quantity quantity, long least, long most, String unit) {
+        String range = least + " to " + most + " " + unit;
+        return new ValueType<>(
+                range,
+                text -> {
+                    long value;
+                    try {
+                        value = quantity.parse(text);
+                    } catch (IllegalArgumentException e) {
+                        throw new IllegalArgumentException(range + ", as " + e.getMessage(), e);
+                    }
+                    if (value < least || value > most) {
+                        throw new IllegalArgumentException(range);
+                    }
+                    return value;
+                });
     }
 
     static ValueType<Boolean> flag() {
@@ -263,7 +280,11 @@ record ValueType<T>(String allowed, Function<String, T> parser) {
     static ValueType<String> topicSetting(TopicSetting setting) {
         return new ValueType<>(
                 "",
-                text -> {
+                written -> {
+                    String text =
+                            Quantity.hasUnit(written)
+                                    ? Quantity.plain(setting.key(), written)
+                                    : written;
                     Optional<String> problem = setting.problemWith(text);
                     if (problem.isPresent()) {
                         String beginning = setting.key() + " is '" + text + "': allowed is ";

@@ -20,7 +20,8 @@ final class ConfigurationPage {
             3. the YAML file that `--config` names: `node.id: 3`, or `id: 3` below `node:`. A list may be a YAML list;
             4. the default in the tables below.
 
-            In all of these, `~/` at the start of a path means the home folder.
+            In all of these, `~/` at the start of a path means the home folder. Sizes, rates and durations take the
+            [units of the command line](commands.md#units), such as `512MiB` or `7d`.
 
             If the configuration has errors, the node reports all of them at once, each with its source and the allowed values, and does not
             start. Errors are unknown keys, invalid values (even if another source overrides them), and values that contradict each other.

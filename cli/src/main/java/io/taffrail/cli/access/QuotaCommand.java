@@ -7,8 +7,8 @@ import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
+import io.taffrail.cli.Units;
 import io.taffrail.cli.json.AccessJson;
-import io.taffrail.cli.reassign.ThrottleOption;
 import io.taffrail.client.Admin;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.NamePattern;
@@ -58,20 +58,21 @@ public final class QuotaCommand {
         @Option(
                 names = "--bytes-in",
                 paramLabel = "BYTES",
-                converter = ThrottleOption.Rate.class,
+                converter = Units.ByteRate.class,
                 description = "Limit the produced bytes per second, such as 10M.")
         private long bytesIn;
 
         @Option(
                 names = "--bytes-out",
                 paramLabel = "BYTES",
-                converter = ThrottleOption.Rate.class,
+                converter = Units.ByteRate.class,
                 description = "Limit the consumed bytes per second.")
         private long bytesOut;
 
         @Option(
                 names = "--requests",
-                paramLabel = "N",
+                paramLabel = "RATE",
+                converter = Units.Rate.class,
                 description = "Limit the requests per second.")
         private long requests;
     }

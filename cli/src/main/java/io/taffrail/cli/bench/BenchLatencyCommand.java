@@ -5,6 +5,7 @@ import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.ProgressLine;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
 import io.taffrail.cli.records.Answers;
 import io.taffrail.client.Consumer;
 import io.taffrail.client.PartitionRef;
@@ -68,9 +69,10 @@ final class BenchLatencyCommand implements Callable<Integer> {
 
     @Option(
             names = "--rate",
-            paramLabel = "N",
+            paramLabel = "RATE",
+            converter = Units.Rate.class,
             defaultValue = "1000",
-            description = "Send N records per second. Default: ${DEFAULT-VALUE}.")
+            description = "Send RATE records per second. Default: ${DEFAULT-VALUE}.")
     private long rate;
 
     @Option(

@@ -5,6 +5,7 @@ import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.ProgressLine;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
 import io.taffrail.cli.records.Answers;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
@@ -56,8 +57,9 @@ final class BenchProduceCommand implements Callable<Integer> {
 
     @Option(
             names = "--bytes",
-            paramLabel = "N",
-            description = "Send N bytes of values, instead of --records.")
+            paramLabel = "SIZE",
+            converter = Units.Bytes.class,
+            description = "Send SIZE bytes of values, instead of --records.")
     private Long bytes;
 
     BenchProduceCommand(Streams streams, Connection connection) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
+import io.taffrail.cli.Units;
 import io.taffrail.cli.records.AcksNames;
 import io.taffrail.cli.records.CompressionNames;
 import io.taffrail.client.ProducerSettings;
@@ -21,21 +22,24 @@ final class ProducerOptions {
 
     @Option(
             names = "--record-bytes",
-            paramLabel = "N",
+            paramLabel = "SIZE",
+            converter = Units.IntBytes.class,
             defaultValue = "1024",
             description = "Size of each record's value in bytes. Default: ${DEFAULT-VALUE}.")
     private int recordBytes;
 
     @Option(
             names = "--batch-bytes",
-            paramLabel = "N",
+            paramLabel = "SIZE",
+            converter = Units.IntBytes.class,
             defaultValue = "65536",
-            description = "Send a batch when it reaches N bytes. Default: ${DEFAULT-VALUE}.")
+            description = "Send a batch when it reaches SIZE bytes. Default: ${DEFAULT-VALUE}.")
     private int batchBytes;
 
     @Option(
             names = "--linger-ms",
             paramLabel = "MS",
+            converter = Units.Millis.class,
             defaultValue = "5",
             description =
                     "Let a batch wait up to MS milliseconds for more records. Default:"

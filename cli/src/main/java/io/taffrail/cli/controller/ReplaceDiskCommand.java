@@ -6,6 +6,7 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ReassignmentJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
@@ -50,6 +51,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
     @Option(
             names = "--wait",
             paramLabel = "SECONDS",
+            converter = Units.Seconds.class,
             defaultValue = "60",
             description =
                     "Wait up to SECONDS for a controller to start on its new disk. Default:"

@@ -20,13 +20,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
-import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
-import picocli.CommandLine.TypeConversionException;
 
 /** {@code taffrail group reset}. */
 @Command(
@@ -81,24 +79,11 @@ final class ResetCommand implements Callable<Integer> {
         @Option(
                 names = "--by",
                 paramLabel = "AGE",
-                converter = Age.class,
+                converter = Units.Age.class,
                 description =
                         "Continue at the first record that is not older than this, such as 90m or"
                                 + " 1d.")
         private Duration by;
-    }
-
-    /** Converter for an age. */
-    private static final class Age implements ITypeConverter<Duration> {
-        @Override
-        public Duration convert(String text) {
-            return Units.millis(text)
-                    .map(Duration::ofMillis)
-                    .orElseThrow(
-                            () ->
-                                    new TypeConversionException(
-                                            "'" + text + "' is not an age such as 90m or 1d"));
-        }
     }
 
     ResetCommand(Streams streams, Connection connection) {

@@ -4,6 +4,7 @@ package io.taffrail.cli.log;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
 import io.taffrail.cli.records.CompressionNames;
 import io.taffrail.cli.records.InputFile;
 import io.taffrail.cli.records.SeparatorOption;
@@ -70,15 +71,17 @@ final class AppendCommand implements Callable<Integer> {
 
     @Option(
             names = "--batch-bytes",
-            paramLabel = "N",
+            paramLabel = "SIZE",
+            converter = Units.IntBytes.class,
             defaultValue = "262144",
             description =
-                    "Start a new batch after N uncompressed bytes. Default: ${DEFAULT-VALUE}.")
+                    "Start a new batch after SIZE uncompressed bytes. Default: ${DEFAULT-VALUE}.")
     private int batchBytes;
 
     @Option(
             names = "--max-message-bytes",
-            paramLabel = "N",
+            paramLabel = "SIZE",
+            converter = Units.IntBytes.class,
             defaultValue = "1048576",
             description =
                     "Largest batch in bytes, which also limits the length of a line. Default:"
@@ -87,9 +90,10 @@ final class AppendCommand implements Callable<Integer> {
 
     @Option(
             names = "--segment-bytes",
-            paramLabel = "N",
+            paramLabel = "SIZE",
+            converter = Units.IntBytes.class,
             defaultValue = "1073741824",
-            description = "Start a new segment file after N bytes. Default: ${DEFAULT-VALUE}.")
+            description = "Start a new segment file after SIZE bytes. Default: ${DEFAULT-VALUE}.")
     private int segmentBytes;
 
     @Option(

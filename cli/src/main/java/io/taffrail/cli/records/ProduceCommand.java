@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerSettings;
@@ -141,6 +142,7 @@ public final class ProduceCommand implements Callable<Integer> {
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
+            converter = Units.Seconds.class,
             defaultValue = "120",
             description =
                     "Stop with an error if a record cannot be stored within SECONDS. Default:"

@@ -7,6 +7,7 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputFormat;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -40,6 +41,7 @@ public final class TopCommand implements Callable<Integer> {
     @Option(
             names = "--interval",
             paramLabel = "SECONDS",
+            converter = Units.Seconds.class,
             defaultValue = "2",
             description =
                     "Time between two refreshes, which is also the time over which rates are"

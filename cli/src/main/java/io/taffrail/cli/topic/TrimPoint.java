@@ -8,10 +8,11 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
+import io.taffrail.model.config.Quantity;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalLong;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -33,11 +34,11 @@ record TrimPoint(OptionalLong offset, OptionalLong timestampMs) {
             if (text.matches("[0-9]{1,18}")) {
                 return new TrimPoint(OptionalLong.of(Long.parseLong(text)), OptionalLong.empty());
             }
+            if (Quantity.hasUnit(text)) {
+                Duration age = new Units.Age().convert(text);
+                return at(Math.max(0, System.currentTimeMillis() - age.toMillis()));
+            }
             try {
-                Optional<Long> age = Units.millis(text);
-                if (age.isPresent()) {
-                    return at(Math.max(0, System.currentTimeMillis() - age.get()));
-                }
                 if (text.startsWith("@")) {
                     return at(PointInTime.parseMillis(text.substring(1)));
                 }
