@@ -13,6 +13,7 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.security.SecurityConfig;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.PatternChecks;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.ResourceKind;
 import java.time.Duration;
@@ -45,7 +46,11 @@ final class AccessMethods {
                         + request.getQuotasCount(),
                 MAX_ITEMS,
                 "request");
-        var unused = valid("request", () -> AccessTranslator.toModel(request));
+        try {
+            PatternChecks.requireMatchable(AccessTranslator.toModel(request));
+        } catch (IllegalArgumentException e) {
+            throw InvalidArgument.of("request", e.getMessage());
+        }
         return controller
                 .administer(
                         AdministerRequest.newBuilder().setAlterAccess(request).build(),

@@ -54,9 +54,11 @@ public final class AclCommand {
 
     @Command(name = "add", description = "Allow principals an operation on resources.")
     void add(@Mixin RuleArguments arguments) {
-        AccessRule rule = arguments.rule();
+        AccessRule rule = arguments.matchable();
         boolean changed = connection.ask(admin -> admin.alterAccess(AccessChange.add(rule)));
         streams.err().println((changed ? "added the rule: " : "the rule exists already: ") + rule);
+        LiteralNames.warning(rule.principal()).ifPresent(streams.err()::println);
+        LiteralNames.warning(rule.name()).ifPresent(streams.err()::println);
     }
 
     @Command(name = "remove", description = "Remove a rule. Open streams that depend on it end.")

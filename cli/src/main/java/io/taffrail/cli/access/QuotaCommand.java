@@ -12,6 +12,7 @@ import io.taffrail.cli.json.AccessJson;
 import io.taffrail.client.Admin;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.PatternChecks;
 import io.taffrail.model.access.Quota;
 import java.io.IOException;
 import java.util.Collection;
@@ -46,7 +47,9 @@ public final class QuotaCommand {
 
         Quota quota(long bytesIn, long bytesOut, long requests) {
             try {
-                return new Quota(NamePattern.parse(text), bytesIn, bytesOut, requests);
+                Quota quota = new Quota(NamePattern.parse(text), bytesIn, bytesOut, requests);
+                PatternChecks.requireMatchable(AccessChange.set(quota));
+                return quota;
             } catch (IllegalArgumentException e) {
                 throw new ParameterException(spec.commandLine(), e.getMessage());
             }
@@ -112,6 +115,7 @@ public final class QuotaCommand {
         }
         connection.ask(admin -> admin.alterAccess(AccessChange.set(quota)));
         streams.err().println("set the quota of " + quota.principal());
+        LiteralNames.warning(quota.principal()).ifPresent(streams.err()::println);
     }
 
     @Command(name = "remove", description = "Remove a quota.")

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.access;
 
+import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.PatternChecks;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
@@ -41,9 +43,20 @@ final class RuleArguments {
         }
     }
 
+    /** Returns the rule, which must be able to match something. */
+    AccessRule matchable() {
+        AccessRule rule = rule();
+        try {
+            PatternChecks.requireMatchable(AccessChange.add(rule));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage());
+        }
+        return rule;
+    }
+
     /** Returns the arguments if they name one principal and one resource. */
     AccessRule exact() {
-        AccessRule rule = rule();
+        AccessRule rule = matchable();
         if (rule.principal().prefix()
                 || (rule.name().prefix() && !rule.name().equals(NamePattern.ALL))) {
             throw new ParameterException(

@@ -4,6 +4,7 @@ package io.taffrail.cli.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -32,7 +33,7 @@ final class BrokerDescribeCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "ID", description = "The broker's id.")
+    @Parameters(paramLabel = "ID", converter = IdOption.class, description = "The broker's id.")
     private int brokerId;
 
     BrokerDescribeCommand(Streams streams, Connection connection) {

@@ -4,6 +4,7 @@ package io.taffrail.cli.controller;
 import io.taffrail.cli.AddressOption;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.client.Admin;
@@ -37,7 +38,7 @@ public final class AddControllerCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "NODE", description = "The node's id.")
+    @Parameters(paramLabel = "NODE", converter = IdOption.class, description = "The node's id.")
     private int nodeId;
 
     @Option(
@@ -60,6 +61,7 @@ public final class AddControllerCommand implements Callable<Integer> {
     @Option(
             names = "--directory",
             paramLabel = "UUID",
+            converter = DirectoryOption.class,
             description =
                     "The id of the node's data directory. Default: the id that the node reports.")
     private String directoryId = "";
@@ -67,6 +69,7 @@ public final class AddControllerCommand implements Callable<Integer> {
     @Option(
             names = "--replaces",
             paramLabel = "NODE",
+            converter = IdOption.class,
             description = "Remove this controller in the same change.")
     private Integer replaced;
 
@@ -99,7 +102,7 @@ public final class AddControllerCommand implements Callable<Integer> {
                         api == null ? apiOfBroker(admin) : api.toString(),
                         replaced == null
                                 ? Optional.empty()
-                                : Optional.of(QuorumMembers.find(admin, replaced, null)));
+                                : Optional.of(QuorumMembers.find(admin, replaced, "")));
         return TaffrailClient.await(admin.addController(added));
     }
 

@@ -3,6 +3,7 @@ package io.taffrail.cli.controller;
 
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.client.Admin;
@@ -30,15 +31,16 @@ public final class RemoveControllerCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "NODE", description = "The node's id.")
+    @Parameters(paramLabel = "NODE", converter = IdOption.class, description = "The node's id.")
     private int nodeId;
 
     @Option(
             names = "--directory",
             paramLabel = "UUID",
+            converter = DirectoryOption.class,
             description =
                     "The id of the data directory to remove, if the node has several in the group.")
-    private String directoryId;
+    private String directoryId = "";
 
     public RemoveControllerCommand(Streams streams, Connection connection) {
         this.streams = streams;

@@ -3,6 +3,7 @@ package io.taffrail.cli.controller;
 
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -45,7 +46,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "NODE", description = "The node's id.")
+    @Parameters(paramLabel = "NODE", converter = IdOption.class, description = "The node's id.")
     private int nodeId;
 
     @Option(

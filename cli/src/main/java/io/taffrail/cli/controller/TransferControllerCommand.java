@@ -2,6 +2,7 @@
 package io.taffrail.cli.controller;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -26,6 +27,7 @@ public final class TransferControllerCommand implements Callable<Integer> {
     @Parameters(
             arity = "0..1",
             paramLabel = "NODE",
+            converter = IdOption.class,
             description =
                     "Make this node the active controller. Default: the most up-to-date of the"
                             + " others.")

@@ -19,7 +19,7 @@ final class DeleteCommand implements Callable<Integer> {
     private final Streams streams;
     private final Connection connection;
 
-    @Parameters(paramLabel = "GROUP", description = "The group.")
+    @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
     private String groupId;
 
     DeleteCommand(Streams streams, Connection connection) {

@@ -30,7 +30,7 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "GROUP", description = "The group.")
+    @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
     private String groupId;
 
     DescribeCommand(Streams streams, Connection connection) {

@@ -2,6 +2,7 @@
 package io.taffrail.cli.group;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.Units;
@@ -41,7 +42,7 @@ final class ResetCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec;
 
-    @Parameters(paramLabel = "GROUP", description = "The group.")
+    @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
     private String groupId;
 
     @ArgGroup(multiplicity = "1")
@@ -57,6 +58,7 @@ final class ResetCommand implements Callable<Integer> {
     @Option(
             names = "--partition",
             paramLabel = "P",
+            converter = IdOption.class,
             split = ",",
             description =
                     "Reset only these partitions of --topic: numbers from 0, separated by commas.")

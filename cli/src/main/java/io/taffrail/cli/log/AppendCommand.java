@@ -8,6 +8,7 @@ import io.taffrail.cli.Units;
 import io.taffrail.cli.records.CompressionNames;
 import io.taffrail.cli.records.InputFile;
 import io.taffrail.cli.records.SeparatorOption;
+import io.taffrail.cli.topic.TopicName;
 import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.model.TopicId;
@@ -109,6 +110,7 @@ final class AppendCommand implements Callable<Integer> {
     @Option(
             names = "--topic",
             paramLabel = "NAME",
+            converter = TopicName.class,
             defaultValue = "log",
             description = "Topic name for a new log. Default: ${DEFAULT-VALUE}.")
     private String topic;
@@ -148,7 +150,10 @@ final class AppendCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         LogConfig config = config();
-        TopicPartition made = new TopicPartition(checkedTopic(), TopicId.random(), partition);
+        if (partition < 0) {
+            throw wrong("--partition must not be negative");
+        }
+        TopicPartition made = new TopicPartition(topic, TopicId.random(), partition);
         if (keySeparator != null && keySeparator.isEmpty()) {
             throw wrong("--key-separator must not be empty");
         }
@@ -179,18 +184,6 @@ final class AppendCommand implements Callable<Integer> {
         } catch (IllegalArgumentException e) {
             throw wrong(e.getMessage());
         }
-    }
-
-    private String checkedTopic() {
-        try {
-            TopicPartition.requireTopicName(topic);
-        } catch (IllegalArgumentException e) {
-            throw wrong(e.getMessage());
-        }
-        if (partition < 0) {
-            throw wrong("--partition must not be negative");
-        }
-        return topic;
     }
 
     private ParameterException wrong(String message) {

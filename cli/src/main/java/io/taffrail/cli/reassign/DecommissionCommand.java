@@ -2,6 +2,7 @@
 package io.taffrail.cli.reassign;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.Interruption;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
@@ -45,7 +46,7 @@ public final class DecommissionCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "ID", description = "The broker's id.")
+    @Parameters(paramLabel = "ID", converter = IdOption.class, description = "The broker's id.")
     private int brokerId;
 
     @Mixin private ThrottleOption throttle;

@@ -2,6 +2,7 @@
 package io.taffrail.cli.reassign;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -48,6 +49,7 @@ public final class ElectCommand implements Callable<Integer> {
     @Option(
             names = "--leader",
             paramLabel = "ID",
+            converter = IdOption.class,
             description = "Elect this broker. Default: the preferred leader of each partition.")
     private Integer leaderId;
 

@@ -2,6 +2,7 @@
 package io.taffrail.cli.reassign;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.records.InputFile;
@@ -52,6 +53,7 @@ public final class ReassignCommand implements Callable<Integer> {
     @Option(
             names = "--to",
             paramLabel = "ID",
+            converter = IdOption.class,
             split = ",",
             description =
                     "Move the given partitions to these brokers, separated by commas. The first one"

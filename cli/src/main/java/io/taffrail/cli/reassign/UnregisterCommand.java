@@ -2,6 +2,7 @@
 package io.taffrail.cli.reassign;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.IdOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.client.TaffrailClient;
 import java.util.concurrent.Callable;
@@ -21,7 +22,7 @@ public final class UnregisterCommand implements Callable<Integer> {
     private final Streams streams;
     private final Connection connection;
 
-    @Parameters(paramLabel = "ID", description = "The broker's id.")
+    @Parameters(paramLabel = "ID", converter = IdOption.class, description = "The broker's id.")
     private int brokerId;
 
     public UnregisterCommand(Streams streams, Connection connection) {

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Interruption;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.group.GroupName;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.Consumer;
 import io.taffrail.client.ConsumerSettings;
@@ -60,6 +61,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Option(
             names = "--group",
             paramLabel = "GROUP",
+            converter = GroupName.class,
             description =
                     "Share the records with all other members of this consumer group. --from and"
                             + " --tail apply only if the group has never read the topic.")

@@ -39,7 +39,7 @@ public record AccessRule(
      * @throws IllegalArgumentException if a part is invalid; the message says what is allowed
      */
     public static AccessRule parse(String principal, String operation, String resource) {
-        if (!resource.matches("cluster|(topic|group):.+")) {
+        if (!resource.matches("(?s)cluster|(topic|group):.+")) {
             throw new IllegalArgumentException(
                     "'" + resource + "' is no resource: write topic:NAME, group:NAME or cluster");
         }

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Quota;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests input that only a real node can judge. */
+@ExtendWith(SharedNode.class)
+class CommandInputIT {
+    @TempDir Path folder;
+
+    @Test
+    void brokerRefusesToAddButNotToRemoveWhatCannotMatch(NodeProcess node) throws IOException {
+        AccessRule list = AccessRule.parse("cert:a", "read", "topic:a,b");
+        AccessRule tooLong = AccessRule.parse("cert:a", "read", "group:" + "g".repeat(256));
+        Quota unnamed = new Quota(NamePattern.parse("cert:"), 1, 1, 1);
+        try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
+            for (AccessChange change :
+                    List.of(
+                            AccessChange.add(list),
+                            AccessChange.add(tooLong),
+                            AccessChange.set(unnamed))) {
+                assertThatThrownBy(() -> TaffrailClient.await(client.admin().alterAccess(change)))
+                        .isInstanceOf(TaffrailException.class)
+                        .hasMessageContaining("can match");
+            }
+        }
+        Taffrail taffrail = new Taffrail(folder, node.api());
+        assertThat(taffrail.runHere("acl", "remove", "cert:a", "read", "topic:a,\nb").err())
+                .contains("there is no rule");
+        assertThat(taffrail.runHere("quota", "remove", "cert:").err())
+                .contains("there is no quota");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "cert:a,cert:b | topic:t | true",
+                "cert:a | group:*-prod | true",
+                "cert: a | topic:t | true",
+                "cert:a | group:a,b | true",
+                "cert:CN=a,O=b | topic:.* | true",
+                "cert:CN=a,O=b | topic:a.* | false"
+            })
+    void commandWarnsOfANameThatIsTakenLiterally(
+            String principal, String resource, boolean warns, NodeProcess node) throws IOException {
+        Taffrail taffrail = new Taffrail(folder, node.api());
+
+        String said =
+                taffrail.runHere("acl", "add", principal, "read", resource).requireDone().err();
+        taffrail.runHere("acl", "remove", principal, "read", resource).requireDone();
+
+        assertThat(said.contains("warning")).as(said).isEqualTo(warns);
+    }
+}
