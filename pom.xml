@@ -491,6 +491,11 @@
             <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Djqwik.database=target/jqwik-database-${surefire.forkNumber}</argLine>
             <forkCount>${test.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
+            <!-- Commands in tests must not use the developer's cluster, profiles or credentials. -->
+            <excludedEnvironmentVariables>TAFFRAIL_BOOTSTRAP,TAFFRAIL_PROFILE,TAFFRAIL_CLIENT_CONFIG,TAFFRAIL_CLIENT_TLS_CA,TAFFRAIL_CLIENT_TLS_CERT,TAFFRAIL_CLIENT_TLS_KEY,TAFFRAIL_CLIENT_TOKEN_FILE</excludedEnvironmentVariables>
+            <environmentVariables>
+              <XDG_CONFIG_HOME>${project.build.directory}</XDG_CONFIG_HOME>
+            </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
             <groups>${test.groups}</groups>
             <excludedGroups>${test.excluded.groups}</excludedGroups>

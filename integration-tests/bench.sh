@@ -13,7 +13,7 @@
 # MVN_ARGS (such as -o) go to Maven, JAVA_ARGS to the measured JVM.
 set -euo pipefail
 
-here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+here=$(CDPATH= cd -P -- "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(dirname "$here")
 class_path_file=$here/target/benchmark-class-path
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
