@@ -26,7 +26,7 @@ import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.stream.StreamResponseMarshaller;
-import io.taffrail.broker.trace.RequestTraces;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.RefusedException;
 import java.util.List;
 import java.util.Optional;
@@ -138,21 +138,21 @@ public final class FetchMethods {
         return ServerMethodDefinition.create(
                 LogServiceGrpc.getReadMethod(),
                 (call, headers) -> {
-                    String traceparent = headers.get(RequestTraces.TRACEPARENT);
+                    TraceContext trace = TraceContext.of(headers);
                     return ServerCalls.<ReadRequest, ReadResponse>asyncUnaryCall(
-                                    (request, observer) -> read(request, observer, traceparent))
+                                    (request, observer) -> read(request, observer, trace))
                             .startCall(call, headers);
                 });
     }
 
     private void read(
-            ReadRequest request, StreamObserver<ReadResponse> observer, String traceparent) {
+            ReadRequest request, StreamObserver<ReadResponse> observer, TraceContext trace) {
         try {
             new ReadCall(
                             services,
                             ReadBounds.of(request),
                             (ServerCallStreamObserver<ReadResponse>) observer,
-                            traceparent)
+                            trace)
                     .begin();
         } catch (RefusedException e) {
             observer.onError(StatusTranslator.toException(e.failure()));

@@ -12,6 +12,7 @@ import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.util.Optional;
@@ -309,7 +310,7 @@ final class LeaderFetchSlot implements FetchSlot {
         environment()
                 .traces()
                 .fetched(
-                        null,
+                        TraceContext.NONE,
                         readBeganNanos,
                         leader.partition(),
                         fromOffset,

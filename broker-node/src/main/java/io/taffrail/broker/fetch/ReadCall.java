@@ -18,6 +18,7 @@ import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamThread;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.Optional;
@@ -43,7 +44,7 @@ final class ReadCall {
     private final FetchServices services;
     private final ReadBounds bounds;
     private final ServerCallStreamObserver<ReadResponse> observer;
-    private final String traceparent; // null if the client sent none
+    private final TraceContext trace;
     private final long beganNanos;
     private final StreamThread turns;
     private final ReadResponse.Builder response = ReadResponse.newBuilder();
@@ -64,11 +65,11 @@ final class ReadCall {
             FetchServices services,
             ReadBounds bounds,
             ServerCallStreamObserver<ReadResponse> observer,
-            String traceparent) {
+            TraceContext trace) {
         this.services = services;
         this.bounds = bounds;
         this.observer = observer;
-        this.traceparent = traceparent;
+        this.trace = trace;
         this.beganNanos = services.environment().clock().nanoTime();
         this.turns =
                 StreamThread.on(
@@ -166,7 +167,7 @@ final class ReadCall {
                                         .setMaxWaitMs((int) maxWait.toMillis())
                                         .build(),
                                 maxWait.plus(TIME_TO_ANSWER),
-                                traceparent,
+                                trace,
                                 there);
         var unused = elsewhere.thenAccept(outcome -> later(() -> passOn(outcome)));
     }
@@ -294,7 +295,7 @@ final class ReadCall {
             services.environment()
                     .traces()
                     .fetched(
-                            traceparent,
+                            trace,
                             beganNanos,
                             leader.partition(),
                             response.getRecords(0).getOffset(),

@@ -32,7 +32,7 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.peer.PeerChannels.Use;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
-import io.taffrail.broker.trace.RequestTraces;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
@@ -98,13 +98,13 @@ public final class Forwarding {
      * Appends batches with one request. The future never fails.
      *
      * @param open acks and timeout of the client's request
-     * @param traceparent trace context of the client's request, or null
+     * @param trace trace context of the client's request
      */
     public CompletableFuture<ForwardOutcome<ForwardedAck>> append(
             List<RecordBatch> batches,
             OptionalLong expectedBaseOffset,
             ProduceOpen open,
-            String traceparent,
+            TraceContext trace,
             Elsewhere leader) {
         ProduceRequest.Builder request =
                 ProduceRequest.newBuilder()
@@ -117,9 +117,7 @@ public final class Forwarding {
                                         .setRouting(Routing.ROUTING_DIRECT_ONLY))
                         .addAllBatches(batches);
         expectedBaseOffset.ifPresent(request::setExpectedBaseOffset);
-        if (traceparent != null) {
-            request.setTraceparent(traceparent);
-        }
+        request.setTraceparent(trace.parent()).setTracestate(trace.state());
         CallOptions options = within(Duration.ofMillis(open.getTimeoutMs()).multipliedBy(2));
         return ForwardedAppend.send(
                 channel(leader).newCall(LogServiceGrpc.getProduceMethod(), options),
@@ -130,10 +128,10 @@ public final class Forwarding {
     /**
      * Reads once. The future never fails. Cancelling it cancels the read.
      *
-     * @param traceparent trace context of the client's request, or null
+     * @param trace trace context of the client's request
      */
     public CompletableFuture<ForwardOutcome<ReadResponse>> read(
-            ReadRequest asked, Duration atMost, String traceparent, Elsewhere leader) {
+            ReadRequest asked, Duration atMost, TraceContext trace, Elsewhere leader) {
         ReadRequest request =
                 asked.toBuilder()
                         .setTopicId(leader.partition().topicId().toString())
@@ -142,7 +140,7 @@ public final class Forwarding {
                         .build();
         return outcome(
                 ClientCalls.futureUnaryCall(
-                        traced(channel(leader), traceparent)
+                        traced(channel(leader), trace)
                                 .newCall(LogServiceGrpc.getReadMethod(), within(atMost)),
                         request),
                 leader);
@@ -211,12 +209,11 @@ public final class Forwarding {
         return new OwnCalls(peers.channel(leader.leaderAddress(), Use.FORWARD));
     }
 
-    private static Channel traced(Channel channel, String traceparent) {
-        if (traceparent == null) {
+    private static Channel traced(Channel channel, TraceContext trace) {
+        if (trace.equals(TraceContext.NONE)) {
             return channel;
         }
-        Metadata header = new Metadata();
-        header.put(RequestTraces.TRACEPARENT, traceparent);
+        Metadata header = trace.toHeaders();
         return ClientInterceptors.intercept(
                 channel, MetadataUtils.newAttachHeadersInterceptor(header));
     }

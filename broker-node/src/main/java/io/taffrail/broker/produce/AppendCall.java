@@ -17,6 +17,7 @@ import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.broker.stream.StreamFailure;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -47,7 +48,7 @@ final class AppendCall {
     private final AppendTerms terms;
     private final UnaryAnswer<AppendResponse> answer;
     private final Deadline deadline; // null if the client set none
-    private final String traceparent; // null if the client sent none
+    private final TraceContext trace;
     private final Executor executor;
     private final long receivedNanos;
 
@@ -55,7 +56,7 @@ final class AppendCall {
      * Creates a call that has just been received.
      *
      * @param deadline null if the client set none
-     * @param traceparent W3C trace context, or null if the client sent none
+     * @param trace W3C trace context of the request
      * @param executor runs work that takes longer for larger requests
      */
     AppendCall(
@@ -64,14 +65,14 @@ final class AppendCall {
             AppendTerms terms,
             UnaryAnswer<AppendResponse> answer,
             Deadline deadline,
-            String traceparent,
+            TraceContext trace,
             Executor executor) {
         this.services = services;
         this.writes = writes;
         this.terms = terms;
         this.answer = answer;
         this.deadline = deadline;
-        this.traceparent = traceparent;
+        this.trace = trace;
         this.executor = executor;
         this.receivedNanos = services.clock().nanoTime();
     }
@@ -126,7 +127,7 @@ final class AppendCall {
             PartitionLeader leader, List<ProducedBatch> batches) {
         AppendTicket ticket =
                 leader.append(batches, terms.expectedBaseOffset(), terms.acks(), timeLeft());
-        services.traces().appended(traceparent, receivedNanos, leader.partition(), ticket);
+        services.traces().appended(trace, receivedNanos, leader.partition(), ticket);
         if (ticket instanceof AppendTicket.Refused refused) {
             return failed(locate(refused.failure()));
         }
@@ -234,7 +235,7 @@ final class AppendCall {
                         batches.stream().map(RecordBatchTranslator::toProto).toList(),
                         terms.expectedBaseOffset(),
                         open,
-                        traceparent,
+                        trace,
                         leader)
                 .thenApply(outcome -> outcome(outcome, records));
     }

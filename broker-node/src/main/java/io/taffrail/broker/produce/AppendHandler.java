@@ -10,7 +10,7 @@ import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.AppendResponse;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.PartitionQuery;
-import io.taffrail.broker.trace.RequestTraces;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -39,16 +39,15 @@ final class AppendHandler {
             ServerCall<Inbound<AppendRequest>, AppendResponse> call, Metadata headers) {
         UnaryAnswer<AppendResponse> answer = new UnaryAnswer<>(call, services.observer());
         Deadline deadline = Context.current().getDeadline();
-        String traceparent = headers.get(RequestTraces.TRACEPARENT);
-        return UnaryCall.start(
-                call, answer, message -> handle(message, answer, deadline, traceparent));
+        TraceContext trace = TraceContext.of(headers);
+        return UnaryCall.start(call, answer, message -> handle(message, answer, deadline, trace));
     }
 
     private void handle(
             Inbound.Message<AppendRequest> message,
             UnaryAnswer<AppendResponse> answer,
             Deadline deadline,
-            String traceparent) {
+            TraceContext trace) {
         AppendTerms terms;
         try {
             terms = AppendTerms.of(message.value());
@@ -60,7 +59,7 @@ final class AppendHandler {
         boolean large = message.bytes() >= services.limits().largeRequestBytes();
         Executor executor = large ? services.worker() : Runnable::run;
         AppendCall call =
-                new AppendCall(services, writes, terms, answer, deadline, traceparent, executor);
+                new AppendCall(services, writes, terms, answer, deadline, trace, executor);
         var unused =
                 shares(message.value(), executor)
                         .thenAccept(call::run)

@@ -9,6 +9,7 @@ import io.taffrail.broker.replication.AppendTicket;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.StreamFailure;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -239,7 +240,7 @@ final class LeaderProduceSlot implements ProduceSlot {
         parts.services()
                 .traces()
                 .appended(
-                        request.message().getTraceparent(),
+                        TraceContext.of(request.message()),
                         request.receivedNanos(),
                         leader.partition(),
                         ticket);

@@ -46,9 +46,13 @@ public final class OtlpTraces implements RequestTraces {
     private static final AttributeKey<Long> OFFSET = AttributeKey.longKey("taffrail.offset");
     private static final AttributeKey<String> ERROR = AttributeKey.stringKey("error.type");
 
-    /** Getter for the only field that a request has, its trace context. */
-    private static final TextMapGetter<String> FIELD =
-            (traceparent, key) -> key.equals("traceparent") ? traceparent : null;
+    private static final TextMapGetter<TraceContext> FIELD =
+            (trace, key) ->
+                    switch (key) {
+                        case "traceparent" -> trace.parent();
+                        case "tracestate" -> trace.state();
+                        default -> null;
+                    };
 
     private static final W3CTraceContextPropagator PARENT = W3CTraceContextPropagator.getInstance();
     private static final Clock CLOCK = Clock.getDefault();
@@ -96,13 +100,20 @@ public final class OtlpTraces implements RequestTraces {
 
     /** Returns the address to which spans are sent. The operator may have written its path too. */
     static String address(URI collector) {
-        return collector.toString().replaceFirst("/*$", "") + "/v1/traces";
+        String base = collector.getRawPath().replaceFirst("(/v1/traces)?/*$", "");
+        String query = collector.getRawQuery() == null ? "" : "?" + collector.getRawQuery();
+        return collector.getScheme()
+                + "://"
+                + collector.getRawAuthority()
+                + base
+                + "/v1/traces"
+                + query;
     }
 
     @Override
     public void appended(
-            String traceparent, long beganNanos, TopicPartition partition, AppendTicket ticket) {
-        Span append = start("append", traceparent, beganNanos, partition);
+            TraceContext trace, long beganNanos, TopicPartition partition, AppendTicket ticket) {
+        Span append = start("append", trace, beganNanos, partition);
         if (!append.isRecording()) {
             return;
         }
@@ -148,13 +159,13 @@ public final class OtlpTraces implements RequestTraces {
 
     @Override
     public void fetched(
-            String traceparent,
+            TraceContext trace,
             long beganNanos,
             TopicPartition partition,
             long fromOffset,
             long records,
             long bytes) {
-        Span fetch = start("fetch", traceparent, beganNanos, partition);
+        Span fetch = start("fetch", trace, beganNanos, partition);
         if (fetch.isRecording()) {
             fetch.setAttribute(OFFSET, fromOffset);
             fetch.setAttribute(RECORDS, records);
@@ -164,11 +175,11 @@ public final class OtlpTraces implements RequestTraces {
     }
 
     private Span start(
-            String operation, String traceparent, long beganNanos, TopicPartition partition) {
+            String operation, TraceContext trace, long beganNanos, TopicPartition partition) {
         long beganWallNanos = CLOCK.now() - (CLOCK.nanoTime() - beganNanos);
         return tracer.spanBuilder(operation + " " + partition.topic())
                 .setSpanKind(SpanKind.SERVER)
-                .setParent(PARENT.extract(Context.root(), traceparent, FIELD))
+                .setParent(PARENT.extract(Context.root(), trace, FIELD))
                 .setStartTimestamp(beganWallNanos, TimeUnit.NANOSECONDS)
                 .setAttribute(SYSTEM, "taffrail")
                 .setAttribute(OPERATION, operation)

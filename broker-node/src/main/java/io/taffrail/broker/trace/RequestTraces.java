@@ -1,31 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.trace;
 
-import io.grpc.Metadata;
 import io.taffrail.broker.replication.AppendTicket;
 import io.taffrail.model.TopicPartition;
 
 /**
  * Listener that records requests as spans. Called on any thread, and must not block.
  *
- * <p>All methods take the W3C trace context of the request, or null or an empty text if the client
- * sent none, and the time at which the work began, from the broker's clock.
+ * <p>All methods take the W3C trace context of the request, and the time at which the work began,
+ * from the broker's clock.
  */
 public interface RequestTraces extends AutoCloseable {
     /** Records nothing. */
     RequestTraces OFF = new RequestTraces() {};
 
-    /** Metadata of a unary call with its trace context. */
-    Metadata.Key<String> TRACEPARENT =
-            Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER);
-
     /** Called when the log has accepted or refused the records of a request. */
     default void appended(
-            String traceparent, long beganNanos, TopicPartition partition, AppendTicket ticket) {}
+            TraceContext trace, long beganNanos, TopicPartition partition, AppendTicket ticket) {}
 
     /** Called when a response with records is handed to the transport. */
     default void fetched(
-            String traceparent,
+            TraceContext trace,
             long beganNanos,
             TopicPartition partition,
             long fromOffset,

@@ -22,14 +22,18 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
+import java.net.URI;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
 final class OtlpTracesTest {
@@ -60,7 +64,7 @@ final class OtlpTracesTest {
     void continuesTheTraceOfTheProducerUntilTheRecordsAreAcknowledged() {
         CompletableFuture<Optional<LogFailure>> acknowledged = new CompletableFuture<>();
         long began = Clock.SYSTEM.nanoTime() - TimeUnit.SECONDS.toNanos(7);
-        traces(0).appended(SAMPLED, began, PARTITION, accepted(acknowledged));
+        traces(0).appended(new TraceContext(SAMPLED, ""), began, PARTITION, accepted(acknowledged));
         assertThat(exported.getFinishedSpanItems()).isEmpty();
         acknowledged.complete(Optional.empty());
 
@@ -86,10 +90,39 @@ final class OtlpTracesTest {
                 .isGreaterThan(append.getStartEpochNanos() + TimeUnit.SECONDS.toNanos(6));
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "'', /v1/traces",
+        "/otel/, /otel/v1/traces",
+        "/v1/traces, /v1/traces",
+        "/v1/traces/, /v1/traces",
+        "?tenant=a, /v1/traces?tenant=a"
+    })
+    void addsThePathOfTracesOnce(String given, String expected) {
+        assertThat(OtlpTraces.address(URI.create("http://otel:4318" + given)))
+                .isEqualTo("http://otel:4318" + expected);
+    }
+
+    @Test
+    void keepsWholeEntriesOfALongStateThroughAForwardingBroker() {
+        String value = "v".repeat(200);
+        TraceContext sent = new TraceContext(SAMPLED, "a=%1$s,b=%1$s,c=%1$s".formatted(value));
+
+        traces(0).fetched(TraceContext.of(sent.toHeaders()), 0, PARTITION, 7, 1, 1);
+
+        assertThat(exported.getFinishedSpanItems().get(0).getSpanContext().getTraceState().asMap())
+                .isEqualTo(Map.of("a", value, "b", value));
+    }
+
     @Test
     void saysWhyRecordsWereNotStored() {
         LogFailure failure = LogFailure.of(LogError.NOT_ENOUGH_REPLICAS, "1 of 2");
-        traces(1).appended("", 0, PARTITION, new AppendTicket.Refused(failure, 0));
+        traces(1)
+                .appended(
+                        new TraceContext("", ""),
+                        0,
+                        PARTITION,
+                        new AppendTicket.Refused(failure, 0));
         SpanData append = exported.getFinishedSpanItems().get(0);
         assertThat(append.getStatus().getStatusCode()).isEqualTo(StatusCode.ERROR);
         assertThat(append.getStatus().getDescription()).isEqualTo("1 of 2");
@@ -99,14 +132,14 @@ final class OtlpTracesTest {
 
     @Test
     void followsTheDecisionOfTheClientAndElseTheRatio() {
-        traces(1).appended(NOT_SAMPLED, 0, PARTITION, accepted());
-        traces(0).appended("", 0, PARTITION, accepted());
-        traces(0).appended(null, 0, PARTITION, accepted());
-        traces(0).appended("not a trace context", 0, PARTITION, accepted());
-        traces(0).fetched(null, 0, PARTITION, 7, 1, 1);
+        traces(1).appended(new TraceContext(NOT_SAMPLED, ""), 0, PARTITION, accepted());
+        traces(0).appended(new TraceContext("", ""), 0, PARTITION, accepted());
+        traces(0).appended(TraceContext.NONE, 0, PARTITION, accepted());
+        traces(0).appended(new TraceContext("not a trace context", ""), 0, PARTITION, accepted());
+        traces(0).fetched(TraceContext.NONE, 0, PARTITION, 7, 1, 1);
         assertThat(exported.getFinishedSpanItems()).isEmpty();
 
-        traces(1).fetched(null, 0, PARTITION, 7, 3, 900);
+        traces(1).fetched(TraceContext.NONE, 0, PARTITION, 7, 3, 900);
         SpanData fetch = exported.getFinishedSpanItems().get(0);
         assertThat(fetch.getName()).isEqualTo("fetch orders");
         assertThat(fetch.getParentSpanContext().isValid()).isFalse();

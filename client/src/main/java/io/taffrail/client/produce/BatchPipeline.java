@@ -142,7 +142,7 @@ final class BatchPipeline {
         }
         batch.sentAt(now);
         unanswered.add(batch);
-        slot.send(batch.encoded(), batch.traceparent());
+        slot.send(batch.encoded(), batch.trace());
         return true;
     }
 

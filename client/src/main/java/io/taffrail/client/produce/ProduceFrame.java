@@ -56,23 +56,32 @@ final class ProduceFrame {
     /**
      * Encodes a request that appends one batch to an open slot.
      *
-     * @param traceparent trace context of the request, or null
+     * @param trace trace context of the request, or null
      */
-    static ProduceFrame of(int slot, ProducedBatch batch, String traceparent) {
-        int traceBytes = traceparent == null ? 0 : 2 + TraceHeader.LENGTH;
+    static ProduceFrame of(int slot, ProducedBatch batch, TraceHeader trace) {
+        int traceBytes =
+                trace == null
+                        ? 0
+                        : CodedOutputStream.computeStringSize(
+                                        ProduceRequest.TRACEPARENT_FIELD_NUMBER, trace.parent())
+                                + CodedOutputStream.computeStringSize(
+                                        ProduceRequest.TRACESTATE_FIELD_NUMBER, trace.state());
         byte[] head = new byte[MOST_SLOT_BYTES + traceBytes + RecordBatchLayout.HEADER_BYTES];
         ByteBuffer buffer = ByteBuffer.wrap(head);
-        buffer.position(writeFields(slot, traceparent, head));
+        buffer.position(writeFields(slot, trace, head));
         batch.writeHeader(buffer);
         return new ProduceFrame(head, buffer.position(), batch);
     }
 
-    private static int writeFields(int slot, String traceparent, byte[] to) {
+    private static int writeFields(int slot, TraceHeader trace, byte[] to) {
         try {
             CodedOutputStream out = CodedOutputStream.newInstance(to);
             out.writeUInt32(ProduceRequest.SLOT_FIELD_NUMBER, slot);
-            if (traceparent != null) {
-                out.writeString(ProduceRequest.TRACEPARENT_FIELD_NUMBER, traceparent);
+            if (trace != null) {
+                out.writeString(ProduceRequest.TRACEPARENT_FIELD_NUMBER, trace.parent());
+                if (!trace.state().isEmpty()) {
+                    out.writeString(ProduceRequest.TRACESTATE_FIELD_NUMBER, trace.state());
+                }
             }
             return out.getTotalBytesWritten();
         } catch (IOException e) {

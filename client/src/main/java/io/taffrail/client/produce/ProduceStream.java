@@ -37,8 +37,8 @@ final class ProduceStream {
             return address;
         }
 
-        void send(ProducedBatch batch, String traceparent) {
-            call.send(ProduceFrame.of(number, batch, traceparent));
+        void send(ProducedBatch batch, TraceHeader trace) {
+            call.send(ProduceFrame.of(number, batch, trace));
         }
 
         /** Leaves the slot. Responses that still arrive for it are ignored. */

@@ -31,7 +31,7 @@ final class ProducerBatch {
     private boolean maybeStored;
     private int attempts; // with the present sequence
     private long sentNanos;
-    private String traceparent; // of the first record that is traced; null if there is none
+    private TraceHeader trace; // of the first record that is traced; null if there is none
 
     ProducerBatch(PartitionRef partition, long createdNanos, RecordBatchBuilder builder) {
         this.partition = partition;
@@ -49,7 +49,7 @@ final class ProducerBatch {
         this.sequenced = whole.sequenced;
         this.attempts = whole.attempts;
         this.maybeStored = whole.maybeStored;
-        this.traceparent = whole.traceparent;
+        this.trace = whole.trace;
     }
 
     /**
@@ -61,14 +61,14 @@ final class ProducerBatch {
     void append(ProducerRecord record, Delivery delivery) {
         builder.append(delivery.timestampMs(), record.key(), record.value(), record.headers());
         deliveries.add(delivery);
-        if (traceparent == null) {
-            traceparent = TraceHeader.sampled(record.headers());
+        if (trace == null) {
+            trace = TraceHeader.sampled(record.headers());
         }
     }
 
     /** Returns the trace context for the broker, or null if no record is traced. */
-    String traceparent() {
-        return traceparent;
+    TraceHeader trace() {
+        return trace;
     }
 
     int recordCount() {

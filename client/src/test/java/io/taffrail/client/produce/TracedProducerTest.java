@@ -100,7 +100,7 @@ class TracedProducerTest {
                 .containsExactly(
                         RecordHeader.of("colour", new byte[0]),
                         RecordHeader.of("traceparent", context.getBytes(UTF_8)));
-        assertThat(TraceHeader.sampled(sent.get(0).headers())).isEqualTo(context);
+        assertThat(TraceHeader.sampled(sent.get(0).headers()).parent()).isEqualTo(context);
     }
 
     @Test
@@ -131,7 +131,7 @@ class TracedProducerTest {
         assertThat(TraceHeader.sampled(headers("traceparent", context + "0"))).isNull();
         assertThat(TraceHeader.sampled(headers("traceparent", "01"))).isNull();
         assertThat(TraceHeader.sampled(headers("other", context + "1"))).isNull();
-        assertThat(TraceHeader.sampled(headers("traceparent", context + "1")))
+        assertThat(TraceHeader.sampled(headers("traceparent", context + "1")).parent())
                 .isEqualTo(context + "1");
     }
 

@@ -19,14 +19,15 @@ final class SpanReceiver implements AutoCloseable {
     private final List<ReceivedSpan> spans = new CopyOnWriteArrayList<>();
 
     /** Span with the ids of its trace, itself and its parent, in hexadecimal digits. */
-    record ReceivedSpan(String name, String traceId, String id, String parentId) {
+    record ReceivedSpan(String name, String traceId, String id, String parentId, String state) {
         /** Field numbers are those of {@code opentelemetry.proto.trace.v1.Span}. */
         private static ReceivedSpan parse(ByteString span) {
             return new ReceivedSpan(
                     fields(span, 5).findFirst().orElseThrow().toStringUtf8(),
                     hex(span, 1),
                     hex(span, 2),
-                    hex(span, 4));
+                    hex(span, 4),
+                    fields(span, 3).findFirst().orElse(ByteString.EMPTY).toStringUtf8());
         }
 
         private static String hex(ByteString span, int field) {

@@ -27,6 +27,8 @@ class TracesIT {
     private static final String TOPIC = "traced";
     private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
 
+    private static final String STATE = "vendor=1,other=2";
+
     private static String context(String span) {
         return "00-" + TRACE + "-" + span + "-01";
     }
@@ -35,6 +37,9 @@ class TracesIT {
         Metadata headers = new Metadata();
         headers.put(
                 Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER), context(span));
+        for (String part : STATE.split(",", -1)) {
+            headers.put(Metadata.Key.of("tracestate", Metadata.ASCII_STRING_MARSHALLER), part);
+        }
         return stub.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers));
     }
 
@@ -49,6 +54,7 @@ class TracesIT {
             channel.createTopic(TOPIC, 1);
             ProducerRecord record =
                     ProducerRecord.of(TOPIC, "1")
+                            .withHeader("tracestate", STATE.getBytes(UTF_8))
                             .withHeader("traceparent", context(produce).getBytes(UTF_8));
             var unusedPosition = TaffrailClient.await(client.newProducer().send(record));
             var unusedAppend =
@@ -64,6 +70,7 @@ class TracesIT {
 
             Deadline.await("the node sends five spans", () -> collector.spans().size() == 5);
             assertThat(collector.spans()).extracting(ReceivedSpan::traceId).containsOnly(TRACE);
+            assertThat(collector.spans()).extracting(ReceivedSpan::state).containsOnly(STATE);
             assertThat(collector.spans())
                     .extracting(ReceivedSpan::name, ReceivedSpan::parentId)
                     .contains(
