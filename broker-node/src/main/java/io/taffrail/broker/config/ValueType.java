@@ -83,7 +83,9 @@ record ValueType<T>(String allowed, Function<String, T> parser) {
                     try {
                         value = quantity.parse(text);
                     } catch (IllegalArgumentException e) {
-                        throw new IllegalArgumentException(range + ", as " + e.getMessage(), e);
+                        throw new IllegalArgumentException(
+                                Quantity.hasUnit(text) ? range + ", as " + e.getMessage() : range,
+                                e);
                     }
                     if (value < least || value > most) {
                         throw new IllegalArgumentException(range);
