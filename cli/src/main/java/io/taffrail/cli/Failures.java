@@ -5,8 +5,6 @@ import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.logstore.files.DiskFullException;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -54,9 +52,7 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
             failed.details().forEach(err::println);
         }
         if (stacktraceWanted(parsed)) {
-            StringWriter trace = new StringWriter();
-            cause.printStackTrace(new PrintWriter(trace));
-            trace.toString().replace("\t", "    ").lines().forEach(err::println);
+            err.printStackTrace(cause);
         }
         return ExitCode.SOFTWARE;
     }

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.taffrail.model.PlainText;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 
 /**
  * Stderr of a command. A message stays one line of text, whichever names it contains. Thread-safe.
@@ -21,6 +22,12 @@ public final class StandardError {
 
     public void println(String message) {
         target.println(PlainText.line(message));
+    }
+
+    void printStackTrace(Throwable thrown) {
+        StringWriter trace = new StringWriter();
+        thrown.printStackTrace(new PrintWriter(trace));
+        PlainText.stackTrace(trace.toString()).forEach(target::println);
     }
 
     /** Replaces the terminal's current line, and stays in it. */

@@ -2,6 +2,7 @@
 package io.taffrail.model;
 
 import java.util.HexFormat;
+import java.util.List;
 
 /**
  * Escapes for text that is shown to people. Clients choose names such as group ids, which must not
@@ -38,6 +39,16 @@ public final class PlainText {
             }
         }
         return plain.toString();
+    }
+
+    /** Returns the lines of a stack trace as {@link #line} does, but keeps their indentation. */
+    public static List<String> stackTrace(String trace) {
+        return trace.lines().map(PlainText::indented).toList();
+    }
+
+    private static String indented(String text) {
+        String rest = text.replaceFirst("^\t+", "");
+        return "\t".repeat(text.length() - rest.length()) + line(rest);
     }
 
     private static String escape(char control) {

@@ -15,12 +15,8 @@ public final class PlainLogMessage extends ThrowableProxyConverter {
     public String convert(ILoggingEvent event) {
         StringBuilder text =
                 new StringBuilder(PlainText.line(String.valueOf(event.getFormattedMessage())));
-        super.convert(event)
-                .lines()
-                .forEach(
-                        line ->
-                                text.append("\n  ")
-                                        .append(PlainText.line(line.replace("\t", "  "))));
+        PlainText.stackTrace(super.convert(event))
+                .forEach(line -> text.append("\n\t").append(line));
         return text.toString();
     }
 }
