@@ -197,27 +197,27 @@ final class MethodTable {
 
     /**
      * Returns the permissions for positions. Their ids count before their names, so one with the id
-     * of another topic needs all topics.
+     * of another topic needs that topic. It needs all topics before that, so that the refusal does
+     * not reveal the name.
      */
     private static List<Permission> positions(List<GroupPosition> positions, MetadataImage image) {
-        return each(
-                READ,
-                positions.stream()
-                        .map(
-                                position ->
-                                        namesOtherTopic(position, image)
-                                                ? ""
-                                                : position.getTopic()));
+        return each(READ, positions.stream().flatMap(position -> topicsOf(position, image)));
     }
 
-    private static boolean namesOtherTopic(GroupPosition position, MetadataImage image) {
+    private static Stream<String> topicsOf(GroupPosition position, MetadataImage image) {
+        return nameOf(position.getTopicId(), image)
+                .filter(name -> !name.equals(position.getTopic()))
+                .map(other -> Stream.of("", other))
+                .orElseGet(() -> Stream.of(position.getTopic()));
+    }
+
+    private static Optional<String> nameOf(String topicId, MetadataImage image) {
         try {
-            return !position.getTopicId().isEmpty()
-                    && image.topic(TopicId.parse(position.getTopicId()))
-                            .filter(topic -> !topic.topic().name().equals(position.getTopic()))
-                            .isPresent();
+            return topicId.isEmpty()
+                    ? Optional.empty()
+                    : image.topic(TopicId.parse(topicId)).map(topic -> topic.topic().name());
         } catch (IllegalArgumentException e) {
-            return false; // the handler refuses the id
+            return Optional.empty(); // the handler refuses the id
         }
     }
 

@@ -197,6 +197,20 @@ public abstract class PermissionTests {
     }
 
     @Test
+    void aPrefixDoesNotReachAnInternalTopicThroughItsId() throws Exception {
+        node.createTopics("wide");
+        node.allow("token:wide admin topic:*", "token:wide read group:wide");
+        ManagedChannel wide = node.channel(node.token("wide"));
+        commit(wide, "wide", position("wide"));
+        String id = node.admin().describeTopic("__groups").join().topicId().toString();
+
+        assertThat(
+                        Calls.refusal(() -> commit(wide, "wide", position("wide").setTopicId(id)))
+                                .metadata())
+                .containsEntry("permission", "read topic:__groups");
+    }
+
+    @Test
     void aMemberConsumesUntilItLosesItsGroup() throws Exception {
         node.createTopics("member");
         node.allow("token:member read topic:member", "token:member read group:member");
