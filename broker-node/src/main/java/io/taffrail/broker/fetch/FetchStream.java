@@ -81,6 +81,15 @@ final class FetchStream implements StreamHandler<FetchRequest>, FetchSlots.Recei
     }
 
     @Override
+    public void onRefusedSlot(int slot, LogFailure why) {
+        if (slots.mayUse(slot)) {
+            refuse(slot, StatusTranslator.toStatus(why));
+        } else {
+            stream.end(StatusTranslator.toStatus(why));
+        }
+    }
+
+    @Override
     public void onHalfClose() {
         halfClosed = true;
         slots.onHalfClose();

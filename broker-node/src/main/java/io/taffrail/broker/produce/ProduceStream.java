@@ -106,6 +106,17 @@ final class ProduceStream
     }
 
     @Override
+    public void onRefusedSlot(int number, LogFailure why) {
+        Status status = StatusTranslator.toStatus(why);
+        if (slots.mayUse(number)) {
+            slots.get(number)
+                    .ifPresentOrElse(slot -> slot.refuse(status), () -> closed(number, status));
+        } else {
+            end(status);
+        }
+    }
+
+    @Override
     public void onHalfClose() {
         halfClosed = true;
     }

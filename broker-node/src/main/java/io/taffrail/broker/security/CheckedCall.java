@@ -9,10 +9,12 @@ import io.grpc.Contexts;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ConsumeResponse;
+import io.taffrail.api.v1.FetchRequest;
+import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.ParsedRequest;
+import io.taffrail.broker.stream.StreamRefusals;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -51,7 +53,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     private final Responses<Q, R> responses;
     private final ClientMemory.Holding memory;
     private final Set<Permission> used = new HashSet<>();
-    private final RefusedSlots refusedSlots = new RefusedSlots();
+    private final StreamRefusals refusals = new StreamRefusals();
 
     /** Administrative request whose result is not in the audit log yet. */
     private final AtomicReference<MessageLite> unaudited = new AtomicReference<>();
@@ -101,7 +103,8 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
                         missing -> link.loop().execute(() -> report(caller.lacks(missing))));
         handler =
                 Contexts.interceptCall(
-                        Context.current().withValue(CallRights.KEY, rights),
+                        Context.current()
+                                .withValues(CallRights.KEY, rights, StreamRefusals.KEY, refusals),
                         responses,
                         new Metadata(),
                         (call, none) -> starter.apply(call));
@@ -127,13 +130,11 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
             return;
         }
         List<Permission> needed = access.needs().apply(message.get(), accounts.image());
-        int slot = RefusedSlots.slotOf(message.get());
+        int slot = slotOf(message.get());
         hasSlots |= slot != 0;
         Optional<Permission> missing = missing(needed);
         if (missing.isPresent()) {
-            deny(message.get(), caller.lacks(missing.get()));
-        } else if (refusedSlots.drops(slot, !needed.isEmpty())) {
-            responses.request(1);
+            deny(slot, caller.lacks(missing.get()));
         } else {
             remember(needed);
             throttle(request, message.get(), !needed.isEmpty());
@@ -162,22 +163,21 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         }
     }
 
-    @SuppressWarnings("unchecked") // the response has the type that belongs to the request
-    private void deny(MessageLite request, LogFailure why) {
-        if (RefusedSlots.slotOf(request) == 0) {
-            refuse(why);
-            return;
+    /** Returns the slot of a request, or 0 if it has the whole call for itself. */
+    private static int slotOf(MessageLite request) {
+        if (request instanceof ProduceRequest produce) {
+            return produce.getSlot();
         }
-        report(why);
-        responses.sendHeaders(new Metadata());
-        responses.sendMessage((R) refusedSlots.refuse(request, StatusTranslator.toStatus(why)));
-        if (refusedSlots.isFull()) {
-            end(
-                    LogFailure.of(
-                            LogError.RECONNECT,
-                            "too many slots of this stream were refused; open a new one"));
+        return request instanceof FetchRequest fetch ? fetch.getSlot() : 0;
+    }
+
+    /** Refuses a request. A slot is closed alone, so that the client's other topics continue. */
+    private void deny(int slot, LogFailure why) {
+        if (slot == 0) {
+            refuse(why);
         } else {
-            responses.request(1);
+            report(why);
+            refusals.onSlot(slot, why);
         }
     }
 
@@ -359,6 +359,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     @Override
     public void onCancel() {
         if (release()) {
+            responses.endReason().ifPresent(refusals::onCall);
             handler.onCancel();
         }
     }

@@ -8,6 +8,7 @@ import io.grpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.connection.CallEnd;
 import io.taffrail.model.LogFailure;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -20,7 +21,7 @@ final class Responses<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final Consumer<Status> onClose;
     private boolean headersSent;
     private boolean closed;
-    private volatile boolean ended; // by the gate
+    private volatile Optional<LogFailure> ended = Optional.empty(); // by the gate
     private volatile boolean held;
 
     Responses(ServerCall<Q, R> call, Predicate<R> maySend, Consumer<Status> onClose) {
@@ -60,7 +61,7 @@ final class Responses<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
     @Override
     public boolean isCancelled() {
-        return ended || super.isCancelled();
+        return hasEnded() || super.isCancelled();
     }
 
     /** Makes the client look slow, so that the handler reads no records for it. */
@@ -77,12 +78,16 @@ final class Responses<Q, R> extends SimpleForwardingServerCall<Q, R> {
         if (closed) {
             return false;
         }
-        ended = true;
+        ended = Optional.of(why);
         CallEnd.with(this, StatusTranslator.toException(why));
         return true;
     }
 
     boolean hasEnded() {
+        return ended.isPresent();
+    }
+
+    Optional<LogFailure> endReason() {
         return ended;
     }
 }

@@ -8,6 +8,7 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.connection.CallEnd;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.StreamLifetime;
+import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -53,8 +54,21 @@ public final class ServerStream<Q, R> {
         now(behaviour::onStart);
         lifetime =
                 StreamLifetime.of(call).whenOver(why -> later(() -> behaviour.onLifetimeEnd(why)));
+        StreamRefusals.deliverTo(this);
         call.request(1);
         return new Events();
+    }
+
+    void onRefusedSlot(int slot, LogFailure why) {
+        now(
+                () -> {
+                    requested = false;
+                    handler.onRefusedSlot(slot, why);
+                });
+    }
+
+    void onRefusedCall(LogFailure why) {
+        now(() -> handler.onLifetimeEnd(why));
     }
 
     private final class Events extends ServerCall.Listener<Q> {

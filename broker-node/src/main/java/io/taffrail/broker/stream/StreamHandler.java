@@ -15,6 +15,11 @@ public interface StreamHandler<Q> {
     /** Handles one request. */
     void onRequest(Q request);
 
+    /** Closes a slot, open or not, because the client lacks the permission to open it. */
+    default void onRefusedSlot(int slot, LogFailure why) {
+        throw new IllegalStateException("this stream has no slots");
+    }
+
     /** Called when the client will send no more requests. */
     void onHalfClose();
 
@@ -27,7 +32,10 @@ public interface StreamHandler<Q> {
     /** Called at the interval that was given to {@link ServerStream#startTicking}. */
     void onTick();
 
-    /** Called when the stream must end, because its connection is old or the server stops. */
+    /**
+     * Called when the stream must end, because its connection is old or the server stops. Also
+     * called when the access control has closed the call; {@link #release} then follows at once.
+     */
     void onLifetimeEnd(LogFailure why);
 
     /** Logs an exception that ends the stream, and returns the status that the client gets. */

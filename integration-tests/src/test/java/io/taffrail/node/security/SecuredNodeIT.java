@@ -60,4 +60,11 @@ class SecuredNodeIT {
             super(SecuredNodeIT.node);
         }
     }
+
+    @Nested
+    class StreamEnds extends StreamEndTests {
+        StreamEnds() {
+            super(SecuredNodeIT.node);
+        }
+    }
 }
