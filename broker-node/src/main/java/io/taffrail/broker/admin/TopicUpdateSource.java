@@ -52,6 +52,7 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
         }
         WatchTopicsResponse.Builder response = WatchTopicsResponse.newBuilder();
         addTopics(response, now);
+        reportDenials(response.getDeniedTopicsList());
         addBrokers(response, now);
         boolean hasChanges =
                 first || !response.build().equals(WatchTopicsResponse.getDefaultInstance());
@@ -91,7 +92,16 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
     private void deny(WatchTopicsResponse.Builder response, String name) {
         if (denied.add(name)) {
             response.addUnknownTopics(name).addDeniedTopics(name);
-            rights.onDenial().accept(Permission.onTopic(Operation.DESCRIBE, name));
+        }
+    }
+
+    private void reportDenials(List<String> topics) {
+        if (!topics.isEmpty()) {
+            rights.onDenial()
+                    .accept(
+                            topics.stream()
+                                    .map(name -> Permission.onTopic(Operation.DESCRIBE, name))
+                                    .toList());
         }
     }
 

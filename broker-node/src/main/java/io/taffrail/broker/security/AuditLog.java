@@ -8,7 +8,9 @@ import com.google.common.base.Throwables;
 import com.google.common.net.HostAndPort;
 import com.google.common.util.concurrent.MoreExecutors;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import com.google.protobuf.Message;
 import com.nimbusds.jose.util.JSONObjectUtils;
+import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.model.Clock;
@@ -21,6 +23,7 @@ import java.net.SocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -36,9 +39,12 @@ import org.slf4j.LoggerFactory;
  */
 final class AuditLog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
-    private static final int MAX_WAITING = 20_000;
+
     private static final int REASON_CHARACTERS = 500;
-    private static final int REQUEST_CHARACTERS = 100_000;
+    private static final int LARGE_REQUEST_BYTES = 16 << 10;
+
+    /** Heap of a line that waits, without its texts. */
+    private static final int LINE_BYTES = 600;
 
     /** Caller and method that a line is about. */
     record Subject(String principal, SocketAddress address, String method) {}
@@ -48,6 +54,12 @@ final class AuditLog implements AutoCloseable {
     private final MeterRegistry registry;
     private final Counter lost;
     private final ThreadPoolExecutor writer;
+
+    // Separate, so that neither refusals nor large changes can hide a change.
+    private final AuditBacklog refusals = new AuditBacklog(HeapPart.BYTES);
+    private final AuditBacklog changes = new AuditBacklog(HeapPart.BYTES);
+    private final AuditBacklog largeChanges = new AuditBacklog(HeapPart.BYTES);
+
     private boolean failing; // on the writer's thread
 
     AuditLog(Optional<Path> file, Clock clock, MeterRegistry registry) {
@@ -64,7 +76,7 @@ final class AuditLog implements AutoCloseable {
                         1,
                         0,
                         TimeUnit.SECONDS,
-                        new LinkedBlockingQueue<>(MAX_WAITING),
+                        new LinkedBlockingQueue<>(),
                         new ThreadFactoryBuilder().setNameFormat("audit").setDaemon(true).build(),
                         (line, pool) -> lost.increment());
     }
@@ -79,29 +91,45 @@ final class AuditLog implements AutoCloseable {
     }
 
     /** Logs an administrative request that was allowed, with the status of its answer. */
-    void changed(Subject subject, String result, String request) {
-        add(subject, "change", result, Ascii.truncate(request, REQUEST_CHARACTERS, "..."));
+    void changed(
+            Subject subject, Status.Code result, Optional<ItemResults> items, Message request) {
+        Map<String, Object> line = line(subject, "change", result.name());
+        items.ifPresent(
+                results -> {
+                    line.put("items", results.items());
+                    line.put("failed", results.failed());
+                    line.put("failures", results.failures());
+                });
+        AuditedRequest copy =
+                result == Status.Code.INVALID_ARGUMENT
+                        ? AuditedRequest.brief(request)
+                        : AuditedRequest.whole(request);
+        if (copy.encoded().size() < LARGE_REQUEST_BYTES) {
+            addChange(changes, subject, line, copy);
+        } else if (!addChange(largeChanges, subject, line, copy)) {
+            addChange(changes, subject, line, AuditedRequest.brief(request));
+        }
     }
 
-    /**
-     * Logs a refusal. Refusals get only half of the queue, so that a flood of them cannot hide a
-     * change.
-     */
+    private boolean addChange(
+            AuditBacklog backlog,
+            Subject subject,
+            Map<String, Object> line,
+            AuditedRequest request) {
+        return add(backlog, subject, request.encoded().size(), () -> writeParts(line, request));
+    }
+
+    /** Logs a refusal. */
     void refused(Subject subject, LogFailure why) {
         Counter.builder("taffrail.security.refusals")
                 .description("Refused handshakes, calls and slots")
                 .tag("reason", why.error().name())
                 .register(registry)
                 .increment();
-        if (writer.getQueue().size() < MAX_WAITING / 2) {
-            add(
-                    subject,
-                    "refusal",
-                    why.error().name(),
-                    Ascii.truncate(why.message(), REASON_CHARACTERS, "..."));
-        } else {
-            lost.increment();
-        }
+        Map<String, Object> line = line(subject, "refusal", why.error().name());
+        String detail = Ascii.truncate(why.message(), REASON_CHARACTERS, "...");
+        line.put("detail", detail);
+        add(refusals, subject, 2 * detail.length(), () -> write(line));
     }
 
     /** Logs a connection to a port whose TLS handshake failed. */
@@ -117,7 +145,25 @@ final class AuditLog implements AutoCloseable {
                 Caller.unknown(why).failure());
     }
 
-    private void add(Subject subject, String event, String result, String detail) {
+    /** Queues a task for the writer. If there is no room, counts a loss and returns false. */
+    private boolean add(AuditBacklog backlog, Subject subject, int detailBytes, Runnable task) {
+        long bytes = LINE_BYTES + 2L * subject.principal.length() + detailBytes;
+        if (!backlog.tryAdd(subject.principal, bytes)) {
+            lost.increment();
+            return false;
+        }
+        writer.execute(
+                () -> {
+                    try {
+                        task.run();
+                    } finally {
+                        backlog.remove(subject.principal, bytes);
+                    }
+                });
+        return true;
+    }
+
+    private Map<String, Object> line(Subject subject, String event, String result) {
         Map<String, Object> line = new LinkedHashMap<>();
         InetSocketAddress address = (InetSocketAddress) subject.address;
         line.put("time", Instant.ofEpochMilli(clock.wallMs()).toString());
@@ -129,13 +175,27 @@ final class AuditLog implements AutoCloseable {
                         .toString());
         line.put("method", subject.method);
         line.put("result", result);
-        line.put("detail", detail);
-        writer.execute(() -> write(JSONObjectUtils.toJSONString(line) + "\n"));
+        return line;
     }
 
-    private void write(String line) {
+    private void writeParts(Map<String, Object> line, AuditedRequest request) {
+        if (request.shortened()) {
+            line.put("shortened", true);
+        }
+        Iterator<String> parts = request.parts();
+        for (int part = 1; parts.hasNext(); part++) {
+            String detail = parts.next();
+            if (part > 1 || parts.hasNext()) {
+                line.put("part", part);
+            }
+            line.put("detail", detail);
+            write(line);
+        }
+    }
+
+    private void write(Map<String, Object> line) {
         try {
-            append(line);
+            append(JSONObjectUtils.toJSONString(line) + "\n");
             failing = false;
         } catch (IOException e) {
             lost.increment();

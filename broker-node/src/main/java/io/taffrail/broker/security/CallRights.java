@@ -17,11 +17,11 @@ import java.util.function.Supplier;
  * @param principal proven name of the client; empty on a node without security, and if the caller
  *     is another node, which has checked its client itself
  * @param rights returns the rights at present
- * @param onDenial receives a permission that the caller asked for by name and lacks, for the audit
- *     log
+ * @param onDenial receives the permissions that the caller asked for by name and lacks, for the
+ *     audit log
  */
 public record CallRights(
-        Optional<String> principal, Supplier<Rights> rights, Consumer<Permission> onDenial) {
+        Optional<String> principal, Supplier<Rights> rights, Consumer<List<Permission>> onDenial) {
     static final Context.Key<CallRights> KEY =
             Context.keyWithDefault(
                     "taffrail-rights",

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
+import com.google.common.base.Ascii;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.Permission;
+import java.util.List;
 
 /**
  * Proven identity of a caller.
@@ -18,15 +20,32 @@ record Caller(String principal, long expiresMs) {
     /** Name in the audit log of a caller that has proved nothing. */
     static final String ANONYMOUS = "anonymous";
 
+    /** Limit for a name in a refusal. No handler has checked its length yet. */
+    private static final int NAME_CHARACTERS = 300;
+
     /** Returns the refusal of a caller that has proved nothing. */
     static RefusedException unknown(String why) {
         return new RefusedException(LogFailure.of(LogError.BAD_CREDENTIALS, why));
     }
 
     /** Returns the refusal for a missing permission. */
-    LogFailure lacks(Permission missing) {
+    LogFailure lacks(Permission needed) {
+        Permission missing =
+                new Permission(
+                        needed.operation(),
+                        needed.kind(),
+                        Ascii.truncate(needed.name(), NAME_CHARACTERS, "..."));
         return LogFailure.of(LogError.ACCESS_DENIED, principal + " lacks the permission " + missing)
                 .with("principal", principal)
                 .with("permission", missing);
+    }
+
+    /** Returns one refusal for at least one missing permission. */
+    LogFailure lacksAll(List<Permission> missing) {
+        LogFailure first = lacks(missing.get(0));
+        return missing.size() == 1
+                ? first
+                : LogFailure.of(
+                        first.error(), first.message() + " and " + (missing.size() - 1) + " more");
     }
 }

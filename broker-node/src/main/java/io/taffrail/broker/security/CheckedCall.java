@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
+import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.MessageOrBuilder;
-import com.google.protobuf.TextFormat;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.Metadata;
@@ -56,7 +55,9 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     private final StreamRefusals refusals = new StreamRefusals();
 
     /** Administrative request whose result is not in the audit log yet. */
-    private final AtomicReference<MessageLite> unaudited = new AtomicReference<>();
+    private final AtomicReference<Message> unaudited = new AtomicReference<>();
+
+    private volatile Optional<ItemResults> itemResults = Optional.empty();
 
     private ServerCall.Listener<Q> handler; // set by start
     private Runnable onEnd; // set by start
@@ -100,7 +101,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
                                 ? Optional.empty()
                                 : Optional.of(caller.principal()),
                         this::rights,
-                        missing -> link.loop().execute(() -> report(caller.lacks(missing))));
+                        missing -> link.loop().execute(() -> report(caller.lacksAll(missing))));
         handler =
                 Contexts.interceptCall(
                         Context.current()
@@ -218,15 +219,18 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     private void pass(Q request, MessageLite message) {
         if (!responses.hasEnded()) {
             memory.set(usedBytes);
-            if (access.audited()) {
-                unaudited.compareAndSet(null, message);
-            }
+            access.change()
+                    .flatMap(part -> part.apply(message))
+                    .ifPresent(change -> unaudited.compareAndSet(null, change));
             handler.onMessage(request);
         }
     }
 
     @Override
     public void onHalfClose() {
+        if (unaudited.get() != null) { // the rules may have changed since the last review
+            missing(used).map(caller::lacks).ifPresent(this::revoke);
+        }
         if (!responses.hasEnded()) {
             halfClosed = true;
             handler.onHalfClose();
@@ -236,6 +240,9 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     // Responses, on any thread
 
     private boolean maySend(R response) {
+        if (unaudited.get() != null) {
+            itemResults = ItemResults.of((Message) response);
+        }
         if (!counts(Throttle.Rate.BYTES_OUT)) {
             return true;
         }
@@ -291,15 +298,9 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     }
 
     private void auditChange(Status result) {
-        MessageLite request = unaudited.getAndSet(null);
+        Message request = unaudited.getAndSet(null);
         if (request != null) {
-            audit.changed(
-                    subject,
-                    result.getCode().name(),
-                    TextFormat.printer()
-                            .emittingSingleLine(true)
-                            .printToString((MessageOrBuilder) request)
-                            .strip());
+            audit.changed(subject, result.getCode(), itemResults, request);
         }
     }
 
@@ -311,7 +312,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
      */
     @SuppressWarnings("ReferenceEquality") // rights are the same object until the policy changes
     void review(long nowMs) {
-        if (access.audited() && halfClosed) {
+        if (unaudited.get() != null && halfClosed) {
             return; // a change that has begun cannot be stopped, and its result belongs in the
             // audit log
         }

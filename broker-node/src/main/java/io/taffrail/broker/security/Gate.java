@@ -138,7 +138,7 @@ final class Gate implements ApiSecurity {
                             LogFailure.of(
                                     LogError.LEADER_UNKNOWN,
                                     "this node has just started, and has not read the access rules yet")));
-        } else if (isNode && !access.get().audited()) {
+        } else if (isNode && access.get().change().isEmpty()) {
             if (!caller.equals(Caller.PLAINTEXT)) {
                 call.getAttributes().get(ClientMemory.KEY).stopCounting();
             }

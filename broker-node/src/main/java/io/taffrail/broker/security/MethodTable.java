@@ -9,6 +9,8 @@ import static io.taffrail.model.access.Operation.DESCRIBE;
 import static io.taffrail.model.access.Operation.READ;
 import static io.taffrail.model.access.Operation.WRITE;
 
+import com.google.protobuf.Message;
+import com.google.protobuf.MessageLite;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.channelz.v1.ChannelzGrpc;
@@ -20,6 +22,7 @@ import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -92,13 +95,13 @@ final class MethodTable {
                         both(
                                 q.hasOpen() ? member(q.getOpen(), image) : List.of(),
                                 positions(q.getReleasedList(), image)),
-                false,
+                Optional.empty(),
                 Optional.empty());
         add(
                 GroupServiceGrpc.getCommitMethod(),
                 (q, image) ->
                         both(group(READ, q.getGroupId()), positions(q.getPositionsList(), image)),
-                false,
+                Optional.of(q -> fromOutside((CommitRequest) q)),
                 Optional.empty());
         filtered(GroupServiceGrpc.getListGroupsMethod());
         query(GroupServiceGrpc.getDescribeGroupMethod(), q -> group(DESCRIBE, q.getGroupId()));
@@ -106,6 +109,21 @@ final class MethodTable {
                 GroupServiceGrpc.getResetGroupOffsetsMethod(),
                 q -> both(group(ALTER, q.getGroupId()), topic(DESCRIBE, q.getTopic())));
         change(GroupServiceGrpc.getDeleteGroupMethod(), q -> group(DELETE, q.getGroupId()));
+    }
+
+    /**
+     * Returns the positions without a grant, which move a group as a reset does. Their metadata
+     * belongs to the application.
+     */
+    private static Optional<Message> fromOutside(CommitRequest commit) {
+        List<GroupPosition> outside =
+                commit.getPositionsList().stream()
+                        .filter(position -> position.getGrant() == 0)
+                        .map(position -> position.toBuilder().clearMetadata().build())
+                        .toList();
+        return outside.isEmpty()
+                ? Optional.empty()
+                : Optional.of(commit.toBuilder().clearPositions().addAllPositions(outside).build());
     }
 
     private void topics() {
@@ -158,7 +176,7 @@ final class MethodTable {
         methodsOf(ChannelzGrpc.getServiceDescriptor())
                 .forEach(method -> query(method, q -> List.of(Permission.onCluster(ADMIN))));
         MethodAccess nodesOnly =
-                new MethodAccess((q, image) -> List.of(), true, false, Optional.empty());
+                new MethodAccess((q, image) -> List.of(), true, Optional.empty(), Optional.empty());
         methodsOf(
                         ControllerServiceGrpc.getServiceDescriptor(),
                         CoordinatorServiceGrpc.getServiceDescriptor(),
@@ -224,7 +242,7 @@ final class MethodTable {
     // Kinds of entries
 
     private <Q> void query(MethodDescriptor<Q, ?> method, Function<Q, List<Permission>> needs) {
-        add(method, (q, image) -> needs.apply(q), false, Optional.empty());
+        add(method, (q, image) -> needs.apply(q), Optional.empty(), Optional.empty());
     }
 
     /** Adds a method whose handler shows only what {@link CallRights} lets the caller describe. */
@@ -233,32 +251,37 @@ final class MethodTable {
     }
 
     private <Q> void change(MethodDescriptor<Q, ?> method, Function<Q, List<Permission>> needs) {
-        add(method, (q, image) -> needs.apply(q), true, Optional.empty());
+        add(
+                method,
+                (q, image) -> needs.apply(q),
+                Optional.of(q -> Optional.of((Message) q)),
+                Optional.empty());
     }
 
     private <Q> void writes(MethodDescriptor<Q, ?> method, Function<Q, List<Permission>> needs) {
-        add(method, (q, image) -> needs.apply(q), false, Optional.of(Throttle.Rate.BYTES_IN));
+        add(
+                method,
+                (q, image) -> needs.apply(q),
+                Optional.empty(),
+                Optional.of(Throttle.Rate.BYTES_IN));
     }
 
     private <Q> void reads(
             MethodDescriptor<Q, ?> method, BiFunction<Q, MetadataImage, List<Permission>> needs) {
-        add(method, needs, false, Optional.of(Throttle.Rate.BYTES_OUT));
+        add(method, needs, Optional.empty(), Optional.of(Throttle.Rate.BYTES_OUT));
     }
 
     @SuppressWarnings("unchecked") // the name of a method decides the type of its requests
     private <Q> void add(
             MethodDescriptor<Q, ?> method,
             BiFunction<Q, MetadataImage, List<Permission>> needs,
-            boolean audited,
+            Optional<Function<MessageLite, Optional<Message>>> change,
             Optional<Throttle.Rate> bytes) {
 
         entries.put(
                 method.getFullMethodName(),
                 new MethodAccess(
-                        (request, image) -> needs.apply((Q) request, image),
-                        false,
-                        audited,
-                        bytes));
+                        (request, image) -> needs.apply((Q) request, image), false, change, bytes));
     }
 
     private static Stream<MethodDescriptor<?, ?>> methodsOf(ServiceDescriptor... services) {

@@ -67,4 +67,11 @@ class SecuredNodeIT {
             super(SecuredNodeIT.node);
         }
     }
+
+    @Nested
+    class Audit extends AuditTests {
+        Audit() {
+            super(SecuredNodeIT.node);
+        }
+    }
 }

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.CommitRequest;
+import io.taffrail.api.v1.DeleteRecordsRequest;
+import io.taffrail.api.v1.DeleteRecordsTarget;
+import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.PartitionRef;
+import io.taffrail.api.v1.Position;
+import io.taffrail.api.v1.WatchTopicsRequest;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the audit log has every change whole, and stays small for refusals. */
+abstract class AuditTests {
+    private final SecuredNode node;
+
+    AuditTests(SecuredNode node) {
+        this.node = node;
+    }
+
+    /** Returns the lines with a text, after all earlier calls have been logged. */
+    private List<String> linesWith(String text) throws Exception {
+        String marker = "token:" + UUID.randomUUID();
+        node.revoke(marker + " describe cluster");
+        Calls.audited(node, marker);
+        return node.auditLines().stream().filter(line -> line.contains(text)).toList();
+    }
+
+    @Test
+    void logsEveryRuleOfALargeChange() throws Exception {
+        List<String> principals =
+                IntStream.range(1000, 2000).mapToObj(i -> "token:bulk-" + i).toList();
+
+        node.allow(
+                principals.stream().map(each -> each + " read topic:bulk").toArray(String[]::new));
+
+        List<String> lines = linesWith("token:bulk-");
+        String all = String.join("\n", lines);
+        assertThat(principals.stream().filter(all::contains).count()).isEqualTo(1000);
+        assertThat(lines)
+                .as("journald splits longer lines")
+                .allMatch(line -> line.length() < 48 << 10);
+    }
+
+    @Test
+    void logsOneRefusalForAllTopicsOfAWatch() throws Exception {
+        var unused =
+                LogServiceGrpc.newBlockingStub(node.channel(node.token("nosy")))
+                        .watchTopics(
+                                WatchTopicsRequest.newBuilder()
+                                        .addAllTopics(
+                                                IntStream.range(0, 30)
+                                                        .mapToObj(i -> "t" + i)
+                                                        .toList())
+                                        .build())
+                        .next();
+        Calls.audited(node, "token:nosy");
+
+        assertThat(linesWith("token:nosy"))
+                .singleElement()
+                .asString()
+                .contains("describe topic:t0 and 29 more");
+    }
+
+    @Test
+    void countsTheItemsThatFailed() throws Exception {
+        node.createTopics("short");
+
+        var unused =
+                AdminServiceGrpc.newBlockingStub(node.channel(node.administrator()))
+                        .deleteRecords(
+                                DeleteRecordsRequest.newBuilder()
+                                        .addTargets(
+                                                DeleteRecordsTarget.newBuilder()
+                                                        .setPartition(
+                                                                PartitionRef.newBuilder()
+                                                                        .setTopic("short"))
+                                                        .setBeforeOffset(7))
+                                        .build());
+
+        assertThat(Calls.audited(node, "DeleteRecords", "before_offset: 7").toString())
+                .contains("\"items\":1,\"failed\":1,\"failures\":{\"OFFSET_OUT_OF_RANGE\":1}");
+    }
+
+    @Test
+    void logsCommitsFromOutsideTheGroupWithoutTheirMetadata() throws Exception {
+        node.createTopics("moved");
+        var groups = GroupServiceGrpc.newBlockingStub(node.channel(node.administrator()));
+        GroupPosition.Builder position =
+                GroupPosition.newBuilder()
+                        .setTopic("moved")
+                        .setTopicId(node.admin().describeTopic("moved").join().topicId().toString())
+                        .setPosition(Position.getDefaultInstance())
+                        .setMetadata("private");
+
+        for (int grant : List.of(0, 99)) {
+            var unused =
+                    groups.commit(
+                            CommitRequest.newBuilder()
+                                    .setGroupId("moved-group")
+                                    .addPositions(position.setGrant(grant))
+                                    .build());
+        }
+
+        assertThat(linesWith("moved-group"))
+                .singleElement()
+                .asString()
+                .contains("GroupService/Commit", "\"failed\":0")
+                .doesNotContain("private", "grant");
+    }
+}
