@@ -16,13 +16,16 @@ import java.util.function.Supplier;
  * Thread-safe.
  */
 final class Accounts {
+    private static final int ACCOUNT_BYTES = 600;
+
     private final SecurityConfig config;
     private final Supplier<MetadataImage> metadata;
     private final Clock clock;
-    private final MeterRegistry registry;
+    private final QuotaDelays delays;
     private final Cache<String, Account> accounts =
             CacheBuilder.newBuilder()
-                    .maximumSize(100_000)
+                    .maximumWeight(HeapPart.BYTES)
+                    .weigher(Accounts::heapBytes)
                     .expireAfterAccess(Duration.ofMinutes(10))
                     .build();
 
@@ -37,7 +40,18 @@ final class Accounts {
         this.config = config;
         this.metadata = metadata;
         this.clock = clock;
-        this.registry = registry;
+        this.delays = new QuotaDelays(registry);
+    }
+
+    private static int heapBytes(String principal, Account account) {
+        return ACCOUNT_BYTES + 2 * principal.length() + 4 * account.rights.rules().size();
+    }
+
+    /** Removes the metrics of quotas that were removed. */
+    void cleanMetrics() {
+        if (!delays.isEmpty()) { // there is no metadata before the node serves calls
+            delays.retain(image().access());
+        }
     }
 
     MetadataImage image() {
@@ -79,6 +93,6 @@ final class Accounts {
                 rights,
                 sameQuota
                         ? old.throttle
-                        : new Throttle(caller.principal(), rights.quota(), clock, registry));
+                        : new Throttle(caller.principal(), rights.quota(), clock, delays));
     }
 }

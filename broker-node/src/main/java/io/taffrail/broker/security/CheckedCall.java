@@ -50,6 +50,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     private final AuditLog.Subject subject;
     private final Connections.Link link;
     private final Responses<Q, R> responses;
+    private final Optional<PacedCall<Q, R>> paced;
     private final ClientMemory.Holding memory;
     private final Set<Permission> used = new HashSet<>();
     private final StreamRefusals refusals = new StreamRefusals();
@@ -88,6 +89,15 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
                         link.address(),
                         call.getMethodDescriptor().getFullMethodName());
         this.responses = new Responses<>(call, this::maySend, this::auditChange);
+        this.paced =
+                counts(Throttle.Rate.BYTES_OUT)
+                        ? Optional.of(
+                                new PacedCall<>(
+                                        responses,
+                                        () -> accounts.of(caller).throttle(),
+                                        this::onReady,
+                                        this::refuse))
+                        : Optional.empty();
         this.memory = ClientMemory.holding(call.getAttributes());
         this.reviewed = rights();
     }
@@ -106,7 +116,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
                 Contexts.interceptCall(
                         Context.current()
                                 .withValues(CallRights.KEY, rights, StreamRefusals.KEY, refusals),
-                        responses,
+                        paced.isPresent() ? paced.get() : responses,
                         new Metadata(),
                         (call, none) -> starter.apply(call));
     }
@@ -243,51 +253,18 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         if (unaudited.get() != null) {
             itemResults = ItemResults.of((Message) response);
         }
-        if (!counts(Throttle.Rate.BYTES_OUT)) {
-            return true;
-        }
-        Throttle throttle = accounts.of(caller).throttle();
-        if (!(response instanceof StreamResponse streamed)) {
-            throttle.take(Throttle.Rate.BYTES_OUT, ((MessageLite) response).getSerializedSize());
-            return true;
-        }
         // A member that takes over the id of another one can inherit partitions that it did not ask
         // for.
-        if (streamed.header() instanceof ConsumeResponse consumed && consumed.hasNext()) {
+        if (response instanceof StreamResponse streamed
+                && streamed.header() instanceof ConsumeResponse consumed
+                && consumed.hasNext()) {
             Permission read = Permission.onTopic(Operation.READ, consumed.getNext().getTopic());
             if (!rights().allows(read)) {
                 refuse(caller.lacks(read));
                 return false;
             }
         }
-        throttle.take(Throttle.Rate.BYTES_OUT, streamed.serializedBytes());
-        if (!responses.isHeld()) {
-            holdWhileInDebt(throttle);
-        }
         return true;
-    }
-
-    /**
-     * Waits for the debt as it is now, not for later debts, so that the streams of a principal take
-     * turns.
-     */
-    private void holdWhileInDebt(Throttle throttle) {
-        try {
-            long nanos = throttle.delayNanos(Throttle.Rate.BYTES_OUT);
-            if (nanos > 0) {
-                responses.hold(true);
-                var unused =
-                        link.later(
-                                nanos,
-                                () -> {
-                                    responses.hold(false);
-                                    onReady();
-                                });
-            }
-        } catch (RefusedException e) {
-            responses.hold(true);
-            link.loop().execute(() -> refuse(e.failure())); // after this response
-        }
     }
 
     @Override
@@ -380,6 +357,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         }
         released = true;
         delay.cancel(false);
+        paced.ifPresent(PacedCall::release);
         memory.set(0);
         auditChange(Status.CANCELLED);
         onEnd.run();

@@ -30,6 +30,7 @@ final class Connections {
 
     private static final int CONNECTIONS_PER_SECOND = 20;
     private static final int REFUSALS_PER_SECOND = 50;
+    private static final int ADDRESS_BYTES = 300;
     private static final Duration BURST = Duration.ofSeconds(20);
 
     /** Time in which a connection must prove an identity. Also the longest pause. */
@@ -45,7 +46,7 @@ final class Connections {
         this.clock = clock;
         this.addresses =
                 CacheBuilder.newBuilder()
-                        .maximumSize(50_000)
+                        .maximumSize(HeapPart.BYTES / ADDRESS_BYTES)
                         .expireAfterAccess(Duration.ofMinutes(1))
                         .build(
                                 CacheLoader.from(

@@ -74,6 +74,7 @@ final class Gate implements ApiSecurity {
      */
     void review(long nowMs) {
         open.forEach(call -> call.review(nowMs));
+        accounts.cleanMetrics();
     }
 
     @Override

@@ -13,16 +13,15 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Call as its handler sees it behind the gate, which may also answer, hold back or end it.
- * Synchronized, because handlers answer from their own threads.
+ * Call as its handler sees it behind the gate, which may also end it. Synchronized, because
+ * handlers answer from their own threads.
  */
 final class Responses<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final Predicate<R> maySend;
     private final Consumer<Status> onClose;
-    private boolean headersSent;
+
     private boolean closed;
     private volatile Optional<LogFailure> ended = Optional.empty(); // by the gate
-    private volatile boolean held;
 
     Responses(ServerCall<Q, R> call, Predicate<R> maySend, Consumer<Status> onClose) {
         super(call);
@@ -32,8 +31,7 @@ final class Responses<Q, R> extends SimpleForwardingServerCall<Q, R> {
 
     @Override
     public synchronized void sendHeaders(Metadata headers) {
-        if (!headersSent && !closed) {
-            headersSent = true;
+        if (!closed) {
             super.sendHeaders(headers);
         }
     }
@@ -55,22 +53,8 @@ final class Responses<Q, R> extends SimpleForwardingServerCall<Q, R> {
     }
 
     @Override
-    public boolean isReady() {
-        return !held && super.isReady();
-    }
-
-    @Override
     public boolean isCancelled() {
         return hasEnded() || super.isCancelled();
-    }
-
-    /** Makes the client look slow, so that the handler reads no records for it. */
-    void hold(boolean holds) {
-        held = holds;
-    }
-
-    boolean isHeld() {
-        return held;
     }
 
     /** Ends the call, which then looks cancelled. Returns false if it was closed already. */

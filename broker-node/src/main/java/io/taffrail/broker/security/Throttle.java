@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
-import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -23,18 +21,26 @@ final class Throttle {
     enum Rate {
         BYTES_IN,
         BYTES_OUT,
-        REQUESTS
+        REQUESTS;
+
+        String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
     }
 
     private final String principal;
     private final Clock clock;
-    private final MeterRegistry registry;
+    private final Quota quota;
+    private final QuotaDelays delays;
+    private final SendTurns turns;
     private final Map<Rate, RateLimit> limits;
 
-    Throttle(String principal, Quota quota, Clock clock, MeterRegistry registry) {
+    Throttle(String principal, Quota quota, Clock clock, QuotaDelays delays) {
         this.principal = principal;
         this.clock = clock;
-        this.registry = registry;
+        this.quota = quota;
+        this.delays = delays;
+        this.turns = new SendTurns(this, clock);
         long now = clock.nanoTime();
         this.limits =
                 Map.of(
@@ -67,33 +73,38 @@ final class Throttle {
         limits.get(rate).take(amount, clock.nanoTime());
     }
 
+    SendTurns turns() {
+        return turns;
+    }
+
+    long debtNanos(Rate rate) {
+        return limits.get(rate).debtNanos(clock.nanoTime());
+    }
+
+    private long delayNanos(Rate rate) throws RefusedException {
+        long delay = debtNanos(rate);
+        countDelay(rate, delay);
+        return delay;
+    }
+
     /**
-     * Returns how long the caller must wait now, and counts that in the metrics.
+     * Counts in the metrics that the caller waits.
      *
-     * @throws RefusedException if that is too long
+     * @throws RefusedException if the wait is too long
      */
-    long delayNanos(Rate rate) throws RefusedException {
-        long delay = limits.get(rate).debtNanos(clock.nanoTime());
-        if (delay == 0) {
-            return 0;
-        }
-        String name = rate.name().toLowerCase(Locale.ROOT);
-        if (delay > LONGEST_DELAY.toNanos()) {
+    void countDelay(Rate rate, long nanos) throws RefusedException {
+        if (nanos > LONGEST_DELAY.toNanos()) {
             throw new RefusedException(
                     LogFailure.of(
                             LogError.QUOTA_EXCEEDED,
                             "%s would have to wait %d s for its quota of %s"
                                     .formatted(
                                             principal,
-                                            TimeUnit.NANOSECONDS.toSeconds(delay),
-                                            name)));
+                                            TimeUnit.NANOSECONDS.toSeconds(nanos),
+                                            rate.label())));
         }
-        Counter.builder("taffrail.quota.delay")
-                .baseUnit("seconds")
-                .description("Time that requests and responses had to wait for a quota")
-                .tags("principal", principal, "quota", name)
-                .register(registry)
-                .increment(delay / 1e9);
-        return delay;
+        if (nanos > 0) {
+            delays.add(quota, rate, nanos);
+        }
     }
 }

@@ -5,6 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Stopwatch;
 import io.grpc.ManagedChannel;
+import io.grpc.stub.BlockingClientCall;
+import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.FetchRequest;
+import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.ReadResponse;
+import io.taffrail.api.v1.StartPosition;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
@@ -13,8 +21,11 @@ import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
 import io.taffrail.node.errors.Provokes;
+import io.taffrail.workload.Deadline;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -114,5 +125,61 @@ public abstract class QuotaTests {
                 .alterAccess(AccessChange.set(Quota.none(NamePattern.parse("token:debtor"))))
                 .join();
         assertThat(Calls.append(channel, "debtor", 1).getPlaces(0).getOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void readersThatWaitTogetherShareOneBurst() throws Exception {
+        ManagedChannel channel = node.channel(limited("crowd", 0, 10 * RECORD_BYTES, 0));
+        ReadRequest read =
+                ReadRequest.newBuilder()
+                        .setTopic("crowd")
+                        .setMaxWaitMs(30_000)
+                        .setStart(StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST))
+                        .build();
+        List<Future<ReadResponse>> reads = new ArrayList<>();
+        List<BlockingClientCall<FetchRequest, FetchResponse>> streams = new ArrayList<>();
+        for (int i = 0; i < 11; i++) { // 22 readers, because a stream and a call can pass together
+            reads.add(LogServiceGrpc.newFutureStub(channel).read(read));
+            streams.add(Calls.fetch(channel, "crowd"));
+        }
+        Stopwatch time = Stopwatch.createStarted();
+
+        Calls.append(channel, "crowd", RECORD_BYTES);
+
+        for (int i = 0; i < reads.size(); i++) {
+            assertThat(reads.get(i).get().getRecordsCount()).isOne();
+            var stream = streams.get(i);
+            Deadline.await("the record arrives", () -> stream.read().getNext().getOffset() == 1);
+        }
+        assertThat(time.elapsed()).isGreaterThan(DELAY);
+    }
+
+    @Test
+    void aQuotaHasOneSeriesForAllItsPrincipalsUntilItIsRemoved() throws Exception {
+        NamePattern jobs = NamePattern.parse("token:job-*");
+        node.createTopics("jobs");
+        node.allow(jobs + " write topic:jobs");
+        node.admin().alterAccess(AccessChange.set(new Quota(jobs, RECORD_BYTES, 0, 0))).join();
+        ManagedChannel channel = node.channel(node.token("job-1"));
+
+        Deadline.await(
+                "a request is delayed",
+                () -> {
+                    Calls.append(channel, "jobs", RECORD_BYTES * 5 / 4);
+                    Calls.append(channel, "jobs", 1);
+                    return !seriesOfJobs().isEmpty();
+                });
+
+        assertThat(seriesOfJobs()).singleElement().asString().contains("principal=\"token:job-*\"");
+        node.admin().alterAccess(AccessChange.set(Quota.none(jobs))).join();
+        Deadline.await("the series is gone", () -> seriesOfJobs().isEmpty());
+    }
+
+    private List<String> seriesOfJobs() throws Exception {
+        return Calls.get(node, node.administrator(), "/metrics")
+                .body()
+                .lines()
+                .filter(line -> line.contains("token:job-"))
+                .toList();
     }
 }

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import io.taffrail.api.v1.ReadResponse;
+import io.taffrail.broker.connection.ClientMemory;
+import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.model.LogFailure;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * Call whose responses count in the quota of bytes out. While the principal is in debt, a stream
+ * looks slow, so that its handler reads no records. The handler of Read does not ask, so its
+ * response waits here. Thread-safe.
+ */
+final class PacedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements SendTurns.Sender {
+    private final Supplier<Throttle> throttle;
+    private final Runnable onReady;
+    private final Consumer<LogFailure> refuse;
+    private final Connections.Link link;
+    private final ClientMemory.Holding memory;
+    private R held; // null: none
+    private Runnable heldClose = () -> {};
+    private volatile boolean hasTurn;
+    private volatile boolean released;
+
+    /**
+     * Creates the call.
+     *
+     * @param onReady lets the handler send; called on the event loop
+     * @param refuse ends the call; called on the event loop
+     */
+    PacedCall(
+            ServerCall<Q, R> call,
+            Supplier<Throttle> throttle,
+            Runnable onReady,
+            Consumer<LogFailure> refuse) {
+        super(call);
+        this.throttle = throttle;
+        this.onReady = onReady;
+        this.refuse = refuse;
+        this.link = call.getAttributes().get(Connections.KEY);
+        this.memory = ClientMemory.holding(call.getAttributes());
+    }
+
+    @Override
+    public boolean isReady() {
+        return super.isReady() && (hasTurn || throttle.get().turns().isFree(this));
+    }
+
+    @Override
+    public synchronized void sendMessage(R response) {
+        if (released) {
+            return;
+        }
+        if (!(response instanceof ReadResponse read) || read.getRecordsCount() == 0) {
+            send(response);
+        } else if (throttle.get().turns().tryTake(this, read.getSerializedSize())) {
+            super.sendMessage(response);
+        } else {
+            held = response;
+            memory.set(read.getSerializedSize());
+        }
+    }
+
+    private void send(R response) {
+        hasTurn = false;
+        int bytes =
+                response instanceof StreamResponse streamed
+                        ? streamed.serializedBytes()
+                        : ((MessageLite) response).getSerializedSize();
+        throttle.get().take(Throttle.Rate.BYTES_OUT, bytes);
+        super.sendMessage(response);
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+        if (held == null) {
+            super.close(status, trailers);
+        } else {
+            heldClose = () -> super.close(status, trailers);
+        }
+    }
+
+    @Override
+    public void later(long nanos, Runnable task) {
+        var unused = link.later(nanos, task);
+    }
+
+    @Override
+    public void onTurn() {
+        sendHeld();
+        hasTurn = true;
+        onReady.run();
+        hasTurn = false;
+    }
+
+    private synchronized void sendHeld() {
+        if (held != null) {
+            R response = held;
+            dropHeld();
+            send(response);
+            heldClose.run();
+        }
+    }
+
+    private void dropHeld() {
+        held = null;
+        memory.set(0);
+    }
+
+    @Override
+    public void onRefusal(LogFailure why) {
+        if (!released) {
+            refuse.accept(why);
+        }
+    }
+
+    /** Called when the call has ended. */
+    synchronized void release() {
+        released = true;
+        dropHeld();
+        throttle.get().turns().leave(this);
+    }
+}
