@@ -8,6 +8,7 @@ import io.taffrail.broker.security.SecurityConfig;
 import io.taffrail.model.access.NamePattern;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
@@ -101,6 +102,20 @@ final class SecurityKeys {
                     FILE,
                     "",
                     "File with a bearer token for that URL, as Kubernetes wants one.");
+    private static final ConfigKey<String> PRINCIPAL_CLAIM =
+            new ConfigKey<>(
+                    "jwt.principal.claim",
+                    ValueType.withReason("the name of a claim", SecurityKeys::claim),
+                    "sub",
+                    "Claim that is the SUBJECT in the principal `token:SUBJECT`. Choose one"
+                            + " that users cannot change themselves.");
+    private static final ConfigKey<Duration> CLOCK_SKEW =
+            new ConfigKey<>(
+                    "jwt.clock.skew.ms",
+                    ValueType.millis(Duration.ZERO, Duration.ofMinutes(10)),
+                    "0",
+                    "Time for which a token still counts after its claim `exp`. It counts as"
+                            + " long before its claim `nbf`, and at least a minute.");
     private static final ConfigKey<Boolean> PROTECTS_METRICS =
             new ConfigKey<>(
                     "http.metrics.protected",
@@ -132,6 +147,8 @@ final class SecurityKeys {
                             JWKS,
                             FETCH_CA,
                             FETCH_TOKEN,
+                            PRINCIPAL_CLAIM,
+                            CLOCK_SKEW,
                             PROTECTS_METRICS,
                             AUDIT_FILE));
 
@@ -153,6 +170,11 @@ final class SecurityKeys {
                             all.stream().allMatch(each -> each.text().matches(form)));
                     return all;
                 });
+    }
+
+    private static String claim(String text) {
+        Preconditions.checkArgument(!text.isBlank());
+        return text;
     }
 
     private static URI location(String text) {
@@ -188,7 +210,7 @@ final class SecurityKeys {
         require(
                 values,
                 problems,
-                List.of(ISSUER, AUDIENCE, JWKS, FETCH_CA, FETCH_TOKEN),
+                List.of(ISSUER, AUDIENCE, JWKS, FETCH_CA, FETCH_TOKEN, PRINCIPAL_CLAIM, CLOCK_SKEW),
                 List.of(ISSUER, AUDIENCE, JWKS));
     }
 
@@ -230,7 +252,9 @@ final class SecurityKeys {
                                                 values.get(AUDIENCE).orElseThrow(),
                                                 values.get(JWKS).orElseThrow(),
                                                 values.get(FETCH_CA),
-                                                values.get(FETCH_TOKEN)));
+                                                values.get(FETCH_TOKEN),
+                                                values.get(PRINCIPAL_CLAIM),
+                                                values.get(CLOCK_SKEW)));
         return values.get(CERTIFICATE)
                 .map(
                         certificate ->

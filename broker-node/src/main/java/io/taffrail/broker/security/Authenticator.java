@@ -1,21 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
-import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import io.taffrail.model.Clock;
-import io.taffrail.model.LogError;
-import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
@@ -25,21 +17,10 @@ import javax.net.ssl.SSLSession;
  */
 final class Authenticator implements AutoCloseable {
     private static final String BEARER = "Bearer ";
-    private static final int WAITING_TOKENS = 1_000;
 
     private final SecurityConfig config;
     private final Clock clock;
     private final Optional<TokenVerifier> tokens;
-
-    /** Two threads, so that one can wait for the issuer. */
-    private final ExecutorService verifying =
-            new ThreadPoolExecutor(
-                    2,
-                    2,
-                    0,
-                    TimeUnit.SECONDS,
-                    new ArrayBlockingQueue<>(WAITING_TOKENS),
-                    new ThreadFactoryBuilder().setNameFormat("tokens-%d").setDaemon(true).build());
 
     Authenticator(SecurityConfig config, Clock clock) throws IOException {
         this.config = config;
@@ -66,7 +47,7 @@ final class Authenticator implements AutoCloseable {
             }
             return authorization == null
                     ? CompletableFuture.completedFuture(byCertificate(session))
-                    : byToken(authorization);
+                    : byToken(session, authorization);
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -95,7 +76,8 @@ final class Authenticator implements AutoCloseable {
                 Long.MAX_VALUE);
     }
 
-    private CompletableFuture<Caller> byToken(String authorization) throws RefusedException {
+    private CompletableFuture<Caller> byToken(SSLSession session, String authorization)
+            throws RefusedException {
         TokenVerifier verifier =
                 tokens.orElseThrow(
                         () ->
@@ -105,32 +87,31 @@ final class Authenticator implements AutoCloseable {
             throw Caller.unknown("the header authorization must be 'Bearer TOKEN'");
         }
         String token = authorization.substring(BEARER.length()).strip();
-        Optional<Caller> known = verifier.known(token);
-        if (known.isPresent()) {
-            return CompletableFuture.completedFuture(known.get());
-        }
         CompletableFuture<Caller> caller = new CompletableFuture<>();
-        try {
-            verifying.execute(() -> verify(verifier, token, caller));
-        } catch (RejectedExecutionException e) {
-            throw new RefusedException(
-                    LogFailure.of(LogError.OVERLOADED, "too many tokens wait for their check"));
-        }
+        var unused =
+                verifier.verify(token)
+                        .whenComplete(
+                                (verified, refusal) -> {
+                                    if (refusal != null) {
+                                        caller.completeExceptionally(refusal);
+                                        return;
+                                    }
+                                    try {
+                                        caller.complete(verified.callerOn(session));
+                                    } catch (RefusedException e) {
+                                        caller.completeExceptionally(e);
+                                    }
+                                });
         return caller;
     }
 
-    private static void verify(
-            TokenVerifier verifier, String token, CompletableFuture<Caller> caller) {
-        try {
-            Optional<Caller> meanwhile = verifier.known(token);
-            caller.complete(meanwhile.isPresent() ? meanwhile.get() : verifier.verify(token));
-        } catch (RefusedException e) {
-            caller.completeExceptionally(e);
-        }
+    /** Starts to fetch the issuer's keys if they are old. Call this regularly. */
+    void refreshOldKeys() {
+        tokens.ifPresent(TokenVerifier::refreshOldKeys);
     }
 
     @Override
     public void close() {
-        verifying.shutdownNow();
+        tokens.ifPresent(TokenVerifier::close);
     }
 }

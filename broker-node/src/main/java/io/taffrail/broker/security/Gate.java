@@ -74,7 +74,6 @@ final class Gate implements ApiSecurity {
      */
     void review(long nowMs) {
         open.forEach(call -> call.review(nowMs));
-        accounts.cleanMetrics();
     }
 
     @Override

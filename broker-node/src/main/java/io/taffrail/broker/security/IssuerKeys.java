@@ -1,79 +1,170 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
-import com.nimbusds.jose.jwk.source.JWKSource;
-import com.nimbusds.jose.jwk.source.JWKSourceBuilder;
-import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jose.util.DefaultResourceRetriever;
-import com.nimbusds.jose.util.Resource;
+import com.nimbusds.jose.util.JSONObjectUtils;
 import com.nimbusds.jose.util.ResourceRetriever;
 import io.taffrail.api.transport.SecretFile;
 import io.taffrail.api.transport.TlsContexts;
+import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.text.ParseException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import javax.net.ssl.SSLSocketFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Source of the public keys of the tokens' issuer. Blocks while it fetches them. */
-final class IssuerKeys {
+/**
+ * Public keys of the tokens' issuer. Its own thread fetches them, so no method blocks. Thread-safe.
+ */
+final class IssuerKeys implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IssuerKeys.class);
     private static final int TIMEOUT_MS = 3_000;
     private static final int MAX_BYTES = 1 << 20;
 
-    /** Time in which the keys are fetched at most twice, because any caller can invent key ids. */
-    private static final Duration FETCH_INTERVAL = Duration.ofSeconds(1);
+    /** Limit of fetches for tokens, because any caller can invent key ids. */
+    private static final int FETCHES_PER_SECOND = 2;
+
+    private static final Duration MAX_AGE = Duration.ofMinutes(5);
+    private static final Duration RETRY = Duration.ofSeconds(10);
 
     /** Time for which the last keys are used while the issuer is away. */
     private static final Duration OUTAGE = Duration.ofDays(1);
 
-    private IssuerKeys() {}
+    private final SecurityConfig.Tokens config;
+    private final Clock clock;
+    private final RateLimit fetches;
+    private final ExecutorService fetcher =
+            Executors.newSingleThreadExecutor(
+                    new ThreadFactoryBuilder().setNameFormat("jwt-keys").setDaemon(true).build());
+    private JWKSet keys = new JWKSet(); // guarded by this, like the next three
+    private long fetchedNanos;
+    private long attemptedNanos;
+    private CompletableFuture<Boolean> fetching = CompletableFuture.completedFuture(false);
+    private String warned = ""; // on the fetcher's thread
 
     /**
-     * Returns a source that fetches the keys again after five minutes, and when a token names an
-     * unknown one.
+     * Reads the configured files.
      *
-     * @throws IOException if a configured file cannot be used. An issuer that is away does not stop
-     *     the start
+     * @throws IOException if one cannot be used. An issuer that is away does not stop the start
      */
-    static JWKSource<SecurityContext> of(SecurityConfig.Tokens config) throws IOException {
+    IssuerKeys(SecurityConfig.Tokens config, Clock clock) throws IOException {
+        this.config = config;
+        this.clock = clock;
+        this.fetches = new RateLimit(FETCHES_PER_SECOND, Duration.ofSeconds(1), clock.nanoTime());
+        this.fetchedNanos = clock.nanoTime();
+        this.attemptedNanos = fetchedNanos;
         var unused = retriever(config);
         if (isFile(config)) {
+            keys = fetch();
+        }
+    }
+
+    synchronized JWKSet known() {
+        return hasPassed(OUTAGE, fetchedNanos) ? new JWKSet() : keys;
+    }
+
+    private boolean hasPassed(Duration time, long sinceNanos) {
+        return clock.nanoTime() - sinceNanos >= time.toNanos();
+    }
+
+    /**
+     * Fetches the keys, or waits for the fetch in progress. Completes with true only if the known
+     * keys were fetched after this call, so that a key that is missing there does not exist.
+     */
+    synchronized CompletableFuture<Boolean> refresh() {
+        if (!fetching.isDone() || fetches.debtNanos(clock.nanoTime()) > 0) {
+            return fetching.thenApply(earlier -> false);
+        }
+        attemptedNanos = clock.nanoTime();
+        fetches.take(1, attemptedNanos);
+        fetching = CompletableFuture.supplyAsync(this::fetchOrWarn, fetcher);
+        return fetching;
+    }
+
+    /** Fetches the keys if they are old, because the issuer may have withdrawn one. */
+    synchronized void refreshIfOld() {
+        if (fetching.isDone()
+                && hasPassed(MAX_AGE, fetchedNanos)
+                && hasPassed(RETRY, attemptedNanos)) {
+            var unused = refresh();
+        }
+    }
+
+    private boolean fetchOrWarn() {
+        try {
+            replace(fetch());
+            return true;
+        } catch (IOException | RuntimeException e) {
+            warnIfNew(
+                    "cannot fetch jwt.keys from %s, so tokens with new keys are refused: %s"
+                            .formatted(config.keys(), e));
+            return false;
+        }
+    }
+
+    private synchronized void replace(JWKSet fetched) {
+        keys = fetched;
+        fetchedNanos = clock.nanoTime();
+    }
+
+    /** Logs a problem once while it lasts. An empty text means that there is none. */
+    private void warnIfNew(String problem) {
+        if (!problem.isEmpty() && !problem.equals(warned)) {
+            LOG.warn("{}", problem);
+        }
+        warned = problem;
+    }
+
+    private JWKSet fetch() throws IOException {
+        String text =
+                isFile(config)
+                        ? SecretFile.text(Path.of(config.keys()))
+                        : retriever(config).retrieveResource(config.keys().toURL()).getContent();
+        try {
+            return parse(text);
+        } catch (ParseException e) {
+            throw new IOException(
+                    (isFile(config) ? Path.of(config.keys()) : "the answer")
+                            + " is no JSON Web Key Set: "
+                            + e.getMessage(),
+                    e);
+        }
+    }
+
+    /** Skips keys that do not parse (RFC 7517, 5). The library would refuse the whole set. */
+    private JWKSet parse(String text) throws ParseException {
+        Map<String, Object>[] members =
+                JSONObjectUtils.getJSONObjectArray(JSONObjectUtils.parse(text), "keys");
+        if (members == null) {
+            throw new ParseException("it has no member 'keys'", 0);
+        }
+        List<JWK> usable = new ArrayList<>();
+        List<String> skipped = new ArrayList<>();
+        for (Map<String, Object> member : members) {
             try {
-                JWKSet.parse(fetch(config).getContent());
-            } catch (java.text.ParseException e) {
-                throw new IOException(
-                        Path.of(config.keys()) + " is no JSON Web Key Set: " + e.getMessage(), e);
+                usable.add(JWK.parse(member));
+            } catch (ParseException e) {
+                skipped.add(member.get("kid") + ": " + e.getMessage());
             }
         }
-        return JWKSourceBuilder.create(config.keys().toURL(), url -> fetchOrWarn(config))
-                .refreshAheadCache(false)
-                .rateLimited(FETCH_INTERVAL.toMillis())
-                .outageTolerant(OUTAGE.toMillis())
-                .build();
-    }
-
-    private static Resource fetchOrWarn(SecurityConfig.Tokens config) throws IOException {
-        try {
-            return fetch(config);
-        } catch (IOException e) {
-            LOG.warn(
-                    "cannot fetch jwt.keys from {}, so tokens with new keys are refused: {}",
-                    config.keys(),
-                    e.toString());
-            throw e;
-        }
-    }
-
-    private static Resource fetch(SecurityConfig.Tokens config) throws IOException {
-        return isFile(config)
-                ? new Resource(SecretFile.text(Path.of(config.keys())), null)
-                : retriever(config).retrieveResource(config.keys().toURL());
+        warnIfNew(
+                skipped.isEmpty()
+                        ? ""
+                        : "cannot use these keys of jwt.keys, so their tokens are refused: "
+                                + skipped);
+        return new JWKSet(usable);
     }
 
     private static boolean isFile(SecurityConfig.Tokens config) {
@@ -93,5 +184,10 @@ final class IssuerKeys {
                     Map.of("Authorization", List.of(SecretFile.bearer(config.fetchToken().get()))));
         }
         return retriever;
+    }
+
+    @Override
+    public void close() {
+        fetcher.shutdownNow();
     }
 }

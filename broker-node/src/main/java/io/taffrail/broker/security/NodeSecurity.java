@@ -97,13 +97,16 @@ public final class NodeSecurity implements AutoCloseable {
         }
         var unused =
                 timer.scheduleWithFixedDelay(
-                        () -> gate.review(clock.wallMs()),
-                        REVIEW_MS,
-                        REVIEW_MS,
-                        TimeUnit.MILLISECONDS);
+                        this::review, REVIEW_MS, REVIEW_MS, TimeUnit.MILLISECONDS);
         unused =
                 files.scheduleWithFixedDelay(
                         this::reload, RELOAD_MS, RELOAD_MS, TimeUnit.MILLISECONDS);
+    }
+
+    private void review() {
+        gate.review(clock.wallMs());
+        accounts.cleanMetrics();
+        authenticator.refreshOldKeys();
     }
 
     private void reload() {

@@ -4,6 +4,7 @@ package io.taffrail.broker.security;
 import io.taffrail.model.access.NamePattern;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
@@ -47,13 +48,17 @@ public record SecurityConfig(
      * @param keys location of the issuer's JWKS, with the scheme file, https or http
      * @param fetchCa CAs of that location; empty means those of the JDK
      * @param fetchToken file with a token that the location wants
+     * @param principalClaim claim that names the caller
+     * @param clockSkew time for which a token still counts after its expiry
      */
     public record Tokens(
             String issuer,
             String audience,
             URI keys,
             Optional<Path> fetchCa,
-            Optional<Path> fetchToken) {}
+            Optional<Path> fetchToken,
+            String principalClaim,
+            Duration clockSkew) {}
 
     boolean isNode(String principal) {
         return NamePattern.anyMatches(nodes, principal);

@@ -1,99 +1,223 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
-import com.google.common.base.Strings;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.KeySourceException;
+import com.nimbusds.jose.JWSHeader;
 import com.nimbusds.jose.proc.BadJOSEException;
+import com.nimbusds.jose.proc.BadJWSException;
 import com.nimbusds.jose.proc.DefaultJOSEObjectTypeVerifier;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.access.NamePattern;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
+import java.util.Date;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 
-/** Check of JSON Web Tokens: signature, issuer, audience and times. Thread-safe. */
-final class TokenVerifier {
-    private static final int CACHED_CHARACTERS = 16 << 20;
+/**
+ * Check of JSON Web Tokens on its own threads. A token with an unknown key waits for the issuer
+ * without a thread, so it delays no other token. Thread-safe.
+ */
+final class TokenVerifier implements AutoCloseable {
+    /**
+     * Limit for each of the two kinds of waiting. A call that waits has up to 16 KiB of headers.
+     */
+    private static final int MAX_WAITING = (int) Math.min(1_000, 2 * HeapPart.BYTES / (16 << 10));
+
+    private static final int ENTRY_BYTES = 300;
 
     private final DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
+    private final JWSVerificationKeySelector<SecurityContext> selector;
+    private final SecurityConfig.Tokens config;
     private final Clock clock;
+    private final IssuerKeys keys;
+    private final Semaphore roomToWaitForKeys = new Semaphore(MAX_WAITING);
+    private final ExecutorService verifying =
+            new ThreadPoolExecutor(
+                    2,
+                    2,
+                    0,
+                    TimeUnit.SECONDS,
+                    new ArrayBlockingQueue<>(MAX_WAITING),
+                    new ThreadFactoryBuilder().setNameFormat("tokens-%d").setDaemon(true).build());
 
     /**
      * Valid tokens. They are checked again after a minute, because the issuer may have withdrawn
      * their key.
      */
-    private final Cache<String, Caller> verified =
+    private final Cache<String, VerifiedToken> verified =
             CacheBuilder.newBuilder()
-                    .maximumWeight(CACHED_CHARACTERS)
-                    .weigher((String token, Caller caller) -> token.length())
+                    .maximumWeight(HeapPart.BYTES)
+                    .weigher(TokenVerifier::heapBytes)
                     .expireAfterWrite(Duration.ofMinutes(1))
                     .build();
 
     TokenVerifier(SecurityConfig.Tokens config, Clock clock) throws IOException {
+        this.config = config;
         this.clock = clock;
+        this.keys = new IssuerKeys(config, clock);
         Set<JWSAlgorithm> asymmetric = new HashSet<>(JWSAlgorithm.Family.RSA);
         asymmetric.addAll(JWSAlgorithm.Family.EC);
-        processor.setJWSKeySelector(
-                new JWSVerificationKeySelector<>(asymmetric, IssuerKeys.of(config)));
-        processor.setJWSTypeVerifier(
-                new DefaultJOSEObjectTypeVerifier<>(
-                        JOSEObjectType.JWT, new JOSEObjectType("at+jwt"), null));
+        selector =
+                new JWSVerificationKeySelector<>(
+                        asymmetric, (wanted, none) -> wanted.select(keys.known()));
+        processor.setJWSKeySelector(selector);
+        processor.setJWSTypeVerifier(new DefaultJOSEObjectTypeVerifier<>(types()));
         processor.setJWTClaimsSetVerifier(
                 new DefaultJWTClaimsVerifier<>(
                         config.audience(),
                         new JWTClaimsSet.Builder().issuer(config.issuer()).build(),
-                        Set.of("sub", "exp")));
+                        Set.of()) {
+                    @Override
+                    protected Date currentTime() {
+                        return null; // leaves the times to VerifiedToken
+                    }
+                });
     }
 
-    /** Returns the caller if the token was verified lately and has not expired. Does not block. */
-    Optional<Caller> known(String token) {
+    /** Returns the types of RFC 7519, RFC 9068 and SPIFFE, and null for a token without a type. */
+    private static Set<JOSEObjectType> types() {
+        Set<JOSEObjectType> types = new HashSet<>();
+        types.add(null);
+        for (String type : List.of("jwt", "at+jwt", "jose")) {
+            types.add(new JOSEObjectType(type));
+            types.add(new JOSEObjectType("application/" + type));
+        }
+        return types;
+    }
+
+    private static int heapBytes(String token, VerifiedToken result) {
+        return ENTRY_BYTES + token.length() + 2 * result.caller().principal().length();
+    }
+
+    /** Returns the result if the token was verified lately and has not expired. */
+    Optional<VerifiedToken> known(String token) {
         return Optional.ofNullable(verified.getIfPresent(token))
-                .filter(caller -> caller.expiresMs() > clock.wallMs());
+                .filter(result -> result.caller().expiresMs() > clock.wallMs());
     }
 
-    /** Verifies a token. May block while it fetches keys. */
-    Caller verify(String token) throws RefusedException {
-        JWTClaimsSet claims = claims(token);
-        if (claims.getExpirationTime() == null || Strings.isNullOrEmpty(claims.getSubject())) {
-            throw Caller.unknown("the token needs the claims sub and exp");
-        }
-        Instant expiry = claims.getExpirationTime().toInstant();
-        if (expiry.toEpochMilli() <= clock.wallMs()) { // the library allows a minute more
-            throw Caller.unknown("the token expired at " + expiry);
-        }
-        Caller caller = new Caller(NamePattern.TOKEN + claims.getSubject(), expiry.toEpochMilli());
-        verified.put(token, caller);
-        return caller;
+    /** Verifies a token, or fails with a {@link RefusedException}. Does not block. */
+    CompletableFuture<VerifiedToken> verify(String token) {
+        CompletableFuture<VerifiedToken> result = new CompletableFuture<>();
+        known(token)
+                .ifPresentOrElse(
+                        result::complete,
+                        () -> checkLater(token, result, () -> awaitKeys(token, result)));
+        return result;
     }
 
-    private JWTClaimsSet claims(String token) throws RefusedException {
+    private void awaitKeys(String token, CompletableFuture<VerifiedToken> result) {
+        if (!roomToWaitForKeys.tryAcquire()) {
+            result.completeExceptionally(withoutKey(false));
+            return;
+        }
+        var unused =
+                keys.refresh()
+                        .thenAccept(
+                                upToDate -> {
+                                    roomToWaitForKeys.release();
+                                    checkLater(
+                                            token,
+                                            result,
+                                            () ->
+                                                    result.completeExceptionally(
+                                                            withoutKey(upToDate)));
+                                });
+    }
+
+    private static RefusedException withoutKey(boolean keysAreUpToDate) {
+        return keysAreUpToDate
+                ? Caller.unknown("the token is refused: no key of the issuer has signed it")
+                : overloaded(
+                        "this node does not know the key of the token, and cannot fetch the issuer's keys now");
+    }
+
+    private static RefusedException overloaded(String why) {
+        return new RefusedException(LogFailure.of(LogError.OVERLOADED, why));
+    }
+
+    private void checkLater(
+            String token, CompletableFuture<VerifiedToken> result, Runnable onUnknownKey) {
         try {
-            return processor.process(token, null);
-        } catch (KeySourceException e) {
-            throw new RefusedException(
-                    LogFailure.of(
-                            LogError.OVERLOADED,
-                            "this node does not know the key of the token, and cannot fetch the issuer's keys now"));
+            verifying.execute(
+                    () -> {
+                        try {
+                            check(token).ifPresentOrElse(result::complete, onUnknownKey);
+                        } catch (RefusedException e) {
+                            result.completeExceptionally(e);
+                        }
+                    });
+        } catch (RejectedExecutionException e) {
+            result.completeExceptionally(overloaded("too many tokens wait for their check"));
+        }
+    }
+
+    /** Checks a token with the known keys. Returns empty if it may have a newer key. */
+    private Optional<VerifiedToken> check(String token) throws RefusedException {
+        Optional<VerifiedToken> meanwhile = known(token);
+        if (meanwhile.isPresent()) {
+            return meanwhile;
+        }
+        try {
+            Optional<JWTClaimsSet> claims = claims(SignedJWT.parse(token));
+            if (claims.isEmpty()) {
+                return Optional.empty();
+            }
+            VerifiedToken result = VerifiedToken.of(claims.get(), config, clock.wallMs());
+            verified.put(token, result);
+            return Optional.of(result);
         } catch (BadJOSEException | JOSEException e) {
             throw Caller.unknown("the token is refused: " + e.getMessage());
         } catch (java.text.ParseException | RuntimeException e) {
-            throw Caller.unknown("the token is no JSON Web Token");
+            throw Caller.unknown("the token is no JSON Web Token with a signature");
         }
+    }
+
+    private Optional<JWTClaimsSet> claims(SignedJWT token) throws BadJOSEException, JOSEException {
+        JWSHeader header = token.getHeader();
+        if (selector.isAllowed(header.getAlgorithm())
+                && selector.selectJWSKeys(header, null).isEmpty()) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(processor.process(token, null));
+        } catch (BadJWSException wrongSignature) {
+            if (header.getKeyID() == null) {
+                return Optional.empty();
+            }
+            throw wrongSignature;
+        }
+    }
+
+    void refreshOldKeys() {
+        keys.refreshIfOld();
+    }
+
+    @Override
+    public void close() {
+        verifying.shutdownNow();
+        keys.close();
     }
 }

@@ -60,6 +60,8 @@ final class NodeConfigTest {
                     "jwt.keys=https://i/keys",
                     "jwt.fetch.ca=f",
                     "jwt.fetch.token.file=t",
+                    "jwt.principal.claim=email",
+                    "jwt.clock.skew.ms=7000",
                     "http.metrics.protected=true",
                     "audit.file=l",
                     "api.listen=0.0.0.0:1",
@@ -658,7 +660,9 @@ final class NodeConfigTest {
                                 "u",
                                 URI.create("https://i/keys"),
                                 Optional.of(Path.of("f")),
-                                Optional.of(Path.of("t")))),
+                                Optional.of(Path.of("t")),
+                                "email",
+                                Duration.ofSeconds(7))),
                 true,
                 Optional.of(Path.of("l")));
     }

@@ -27,11 +27,13 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -74,7 +76,9 @@ class TokenVerifierTest {
                                 "taffrail",
                                 keys,
                                 Optional.empty(),
-                                Optional.of(Files.writeString(folder.resolve("token"), "own\n"))),
+                                Optional.of(Files.writeString(folder.resolve("token"), "own\n")),
+                                "sub",
+                                Duration.ZERO),
                         Clock.SYSTEM);
     }
 
@@ -92,6 +96,7 @@ class TokenVerifierTest {
 
     @AfterEach
     void stop() {
+        verifier.close();
         issuer.stop(0);
     }
 
@@ -120,8 +125,16 @@ class TokenVerifierTest {
         return token.serialize();
     }
 
+    private Caller verify(String token) throws RefusedException {
+        try {
+            return verifier.verify(token).join().caller();
+        } catch (CompletionException e) {
+            throw (RefusedException) e.getCause();
+        }
+    }
+
     private void assertRefused(String token) {
-        assertThatThrownBy(() -> verifier.verify(token))
+        assertThatThrownBy(() -> verify(token))
                 .isInstanceOfSatisfying(
                         RefusedException.class,
                         e -> assertThat(e.failure().error()).isEqualTo(LogError.BAD_CREDENTIALS));
@@ -130,14 +143,14 @@ class TokenVerifierTest {
 
     @Test
     void fetchesTheKeysAgainForAnUnknownIdAndKeepsThemWhileTheIssuerIsAway() throws Exception {
-        assertThat(verifier.verify(signed(claims(), first, "first")).principal())
+        assertThat(verify(signed(claims(), first, "first")).principal())
                 .isEqualTo("token:system:serviceaccount:shop:billing");
         published = new JWKSet(second);
 
-        assertThat(verifier.verify(signed(claims().subject("b"), second, "second")).principal())
+        assertThat(verify(signed(claims().subject("b"), second, "second")).principal())
                 .isEqualTo("token:b");
         issuer.stop(0);
-        assertThat(verifier.verify(signed(claims().subject("c"), second, "second")).principal())
+        assertThat(verify(signed(claims().subject("c"), second, "second")).principal())
                 .isEqualTo("token:c");
     }
 
@@ -145,7 +158,7 @@ class TokenVerifierTest {
     void inventedKeyIdsDoNotFloodTheIssuer() throws Exception {
         String token = signed(claims(), second, "invented");
         for (int i = 0; i < 200; i++) {
-            assertThatThrownBy(() -> verifier.verify(token)).isInstanceOf(RefusedException.class);
+            assertThatThrownBy(() -> verify(token)).isInstanceOf(RefusedException.class);
         }
 
         assertThat(fetches).hasValueLessThan(50);
