@@ -85,6 +85,10 @@ final class CredentialFiles implements ClientInterceptor {
                         : Optional.of(
                                 TlsIdentity.read(
                                         files.tlsCert().get(), files.tlsKey().orElseThrow()));
+        if (own.isPresent()) {
+            own.get().requireClientUsage();
+            own.get().keyWarning().ifPresent(LOG::warn);
+        }
         return TlsContexts.client(own, TlsContexts.trust(files.tlsCa()));
     }
 

@@ -16,8 +16,6 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.Signature;
-import java.security.SignatureException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
@@ -26,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
@@ -37,6 +36,11 @@ public final class SecretFile {
     private static final int MAX_BYTES = 4 << 20;
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z ]+)-----([^-]*)-----END \\1-----");
+
+    /** Start of a JSON Web Token or of a PEM block. */
+    private static final Pattern SECRET =
+            Pattern.compile("eyJ[\\w-]{10,}\\.[\\w-]*\\.|-----BEGIN ");
+
     private static final int SEQUENCE = 0x30;
     private static final int OCTET_STRING = 0x04;
 
@@ -46,13 +50,22 @@ public final class SecretFile {
     public static String text(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             return new String(in.readNBytes(MAX_BYTES), UTF_8).replace("\uFEFF", "");
-        } catch (NoSuchFileException e) {
-            throw new IOException(file + ": there is no such file", e);
-        } catch (AccessDeniedException e) {
-            throw new IOException(file + ": permission denied", e);
         } catch (IOException e) {
-            throw new IOException(file + ": " + e.getMessage(), e);
+            throw unreadable(file, e);
         }
+    }
+
+    private static IOException unreadable(Path file, IOException cause) {
+        if (SECRET.matcher(file.toString()).find()) { // the cause repeats it too
+            return new IOException(
+                    "a token or PEM text was given in place of a path: write it to a file, and name that file");
+        }
+        if (cause instanceof NoSuchFileException) {
+            return new IOException(file + ": there is no such file", cause);
+        }
+        String why =
+                cause instanceof AccessDeniedException ? "permission denied" : cause.getMessage();
+        return new IOException(file + ": " + why, cause);
     }
 
     /** Returns the value of an Authorization header with the token in a file. */
@@ -82,28 +95,29 @@ public final class SecretFile {
     }
 
     /**
-     * Returns the private key of a certificate. The file may be in the form of PKCS #8, PKCS #1 or
-     * SEC 1.
+     * Returns the private key in a file, or empty if it is no key of that algorithm. It may be in
+     * the form of PKCS #8, PKCS #1 or SEC 1. The label does not decide, because some tools write
+     * the wrong one.
      */
-    static PrivateKey key(Path file, X509Certificate certificate) throws IOException {
+    static Optional<PrivateKey> key(Path file, PublicKey certified) throws IOException {
         MatchResult block =
                 blocks(file, "(RSA |EC )?PRIVATE KEY", "unencrypted private key").get(0);
-        PublicKey certified = certificate.getPublicKey();
         try {
-            byte[] pkcs8 =
-                    block.group(1).equals("PRIVATE KEY")
-                            ? content(block)
-                            : toPkcs8(content(block), certified);
-            PrivateKey key =
+            byte[] key = content(block);
+            return fromPkcs8(key, certified)
+                    .or(() -> fromPkcs8(toPkcs8(key, certified), certified));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static Optional<PrivateKey> fromPkcs8(byte[] key, PublicKey certified) {
+        try {
+            return Optional.of(
                     KeyFactory.getInstance(certified.getAlgorithm())
-                            .generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
-            requirePair(key, certified);
-            return key;
-        } catch (GeneralSecurityException | IllegalArgumentException e) {
-            throw new IOException(
-                    "%s is not the RSA or EC key of the certificate %s"
-                            .formatted(file, certificate.getSubjectX500Principal()),
-                    e);
+                            .generatePrivate(new PKCS8EncodedKeySpec(key)));
+        } catch (GeneralSecurityException e) {
+            return Optional.empty();
         }
     }
 
@@ -122,19 +136,6 @@ public final class SecretFile {
 
     private static byte[] content(MatchResult block) {
         return Base64.getMimeDecoder().decode(block.group(2));
-    }
-
-    private static void requirePair(PrivateKey key, PublicKey certified)
-            throws GeneralSecurityException {
-        Signature signature =
-                Signature.getInstance(
-                        key.getAlgorithm().equals("RSA") ? "SHA256withRSA" : "SHA256withECDSA");
-        signature.initSign(key);
-        byte[] signed = signature.sign();
-        signature.initVerify(certified);
-        if (!signature.verify(signed)) {
-            throw new SignatureException("the keys are no pair");
-        }
     }
 
     /**

@@ -3,13 +3,20 @@ package io.taffrail.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.common.base.Throwables;
 import io.taffrail.api.transport.TlsIdentity;
 import io.taffrail.broker.security.CertificateMapping;
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Credentials;
+import io.taffrail.client.TaffrailClient;
 import io.taffrail.node.Command;
+import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -88,5 +95,69 @@ class CertificateFilesTest {
 
         assertThat(CertificateMapping.parse(rules).principalOf(read().chain()[0]))
                 .isEqualTo(Optional.ofNullable(principal));
+    }
+
+    private void assertRefused(String cause, Issued key, Issued... chain) throws IOException {
+        Path file = key.writeWithChain(folder.resolve("both"), chain);
+        assertThatThrownBy(() -> TlsIdentity.read(file, file))
+                .hasMessageContainingAll(file.toString(), cause);
+    }
+
+    @Test
+    void namesWhatIsWrongWithAChain() throws Exception {
+        Issued root = Issued.named("root").authority().selfSigned();
+        Issued middle = Issued.named("middle").authority().by(root);
+        Issued leaf = Issued.named("leaf").by(middle);
+
+        assertRefused("CN=root twice", leaf, leaf, middle, root, root);
+        assertRefused("CN=leaf must come first", leaf, middle, leaf);
+        assertRefused("followed by its issuer CN=middle", leaf, leaf, root, middle);
+    }
+
+    @Test
+    void namesAnUnsupportedAlgorithm() throws Exception {
+        Issued root = Issued.named("root").selfSigned();
+        Issued edwards = Issued.named("a").curve("Ed25519").by(root);
+
+        assertRefused("has a key of the type Ed", edwards, edwards);
+        assertRefused("is damaged, or is no EC key", edwards, root);
+    }
+
+    @Test
+    void readsPkcs8UnderTheLabelOfAnotherForm() throws Exception {
+        Path file = Issued.named("a").selfSigned().write(folder.resolve("both"));
+        Files.writeString(file, Files.readString(file).replace("PRIVATE KEY", "EC PRIVATE KEY"));
+
+        assertThat(TlsIdentity.read(file, file).chain()).hasSize(1);
+    }
+
+    private static void connect(Credentials credentials) {
+        TaffrailClient.connect(
+                        ClientSettings.of(FreePorts.next().toString()).withCredentials(credentials))
+                .close();
+    }
+
+    @Test
+    void clientNamesACertificateThatIsOnlyForServers() throws Exception {
+        Path file = Issued.named("a").onlyForServers().selfSigned().write(folder.resolve("both"));
+
+        assertThatThrownBy(() -> connect(Credentials.NONE.withCertificate(file, file)))
+                .hasMessageContainingAll(file.toString(), "clientAuth");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 100}) // the second is too long for the name of a file
+    void clientDoesNotRepeatASecretThatWasGivenAsAPath(int length) {
+        Path token = Path.of("eyJhbGciOiJFUzI1NiJ9.eyJzdWIiOiJhIn0." + "c2VjcmV0".repeat(length));
+        Path key = Path.of("-----BEGIN PRIVATE KEY-----\n" + "c2VjcmV0".repeat(length));
+
+        for (Credentials wrong :
+                List.of(
+                        Credentials.NONE.withTokenFile(token),
+                        Credentials.NONE.withCertificate(key, key))) {
+            assertThat(Throwables.getStackTraceAsString(catchThrowable(() -> connect(wrong))))
+                    .doesNotContain("c2VjcmV0")
+                    .contains("in place of a path");
+        }
     }
 }
