@@ -3,6 +3,7 @@ package io.taffrail.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.base.Suppliers;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.MethodDescriptor;
@@ -23,11 +24,13 @@ import io.taffrail.client.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -52,8 +55,14 @@ abstract class MethodWalkTests {
     @TestFactory
     Stream<DynamicTest> needsExactlyTheDocumentedPermissions() throws Exception {
         node.createTopics(PRESENT);
-        List<Channel> strangers =
-                List.of(node.channel(Credentials.NONE), node.channel(node.anonymous()));
+        // Renewed, because the node closes a connection without an identity after 10 s.
+        Supplier<List<Channel>> strangers =
+                Suppliers.memoizeWithExpiration(
+                        () ->
+                                List.of(
+                                        node.channel(Credentials.NONE),
+                                        node.channel(node.anonymous())),
+                        Duration.ofSeconds(3));
         Channel administrator = node.channel(node.administrator());
         Channel peer = node.channel(node.own());
         List<MethodDescriptor> methods = methods(administrator);
@@ -64,7 +73,7 @@ abstract class MethodWalkTests {
                                 DynamicTest.dynamicTest(
                                         method.getFullName(),
                                         () -> {
-                                            for (Channel stranger : strangers) {
+                                            for (Channel stranger : strangers.get()) {
                                                 assertThat(
                                                                 call(stranger, method, PRESENT)
                                                                         .getCode())
