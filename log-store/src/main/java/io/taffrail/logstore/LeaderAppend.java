@@ -6,6 +6,7 @@ import static io.taffrail.model.batch.RecordBatchLayout.HEADER_BYTES;
 import io.taffrail.logstore.AppendResult.Appended;
 import io.taffrail.logstore.AppendResult.Duplicate;
 import io.taffrail.logstore.AppendResult.Rejected;
+import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.producer.SequenceCheck;
 import io.taffrail.logstore.producer.SequencedBatch;
@@ -103,6 +104,10 @@ final class LeaderAppend {
                 results.add(mismatch(expected.getAsLong()));
                 return;
             }
+            if (check instanceof SequenceCheck.First && !producers.reserve(appendTimeMs)) {
+                results.add(tooManyProducers());
+                return;
+            }
             expected = OptionalLong.empty();
             stamp(batch, header);
             if (soFar != producers) {
@@ -179,6 +184,17 @@ final class LeaderAppend {
         return new Rejected(
                 LogFailure.of(refused.error(), message)
                         .with("expected_sequence", refused.expectedSequence()));
+    }
+
+    private Rejected tooManyProducers() {
+        return new Rejected(
+                LogFailure.of(
+                        LogError.OVERLOADED,
+                        partition
+                                + " has no room for another idempotent producer until one has been idle for "
+                                + ProducerLimit.IDLE.toMinutes()
+                                + " minutes. Use each producer for many records, or raise the broker's"
+                                + " produce.max.producers"));
     }
 
     private Rejected mismatch(long expected) {

@@ -30,7 +30,7 @@ final class LogWriter {
     private final LogSegments segments;
     private final LeaderEpochs epochs;
     private final IoTimer writing;
-    private ProducerStates producers;
+    private volatile ProducerStates producers; // expiry does not take the log's lock
 
     LogWriter(
             LogEnvironment environment,
@@ -63,6 +63,8 @@ final class LogWriter {
 
     /** Replaces the producer state, after the log was truncated or restarted. */
     void restoreProducers(ProducerStates restored) {
+        producers.discard();
+        restored.countIn(environment.producers(), environment.clock().wallMs());
         producers = restored;
     }
 
@@ -72,11 +74,11 @@ final class LogWriter {
         if (append.leaderEpoch() < latestEpoch) {
             return List.of(staleEpoch(append.leaderEpoch(), latestEpoch));
         }
-        append.place(segments.endOffset(), producers, expectedBaseOffset);
-        if (append.isEmpty() || append.hasUncheckedRetries()) {
-            return append.results();
-        }
         try {
+            append.place(segments.endOffset(), producers, expectedBaseOffset);
+            if (append.isEmpty() || append.hasUncheckedRetries()) {
+                return append.results();
+            }
             requireRoom(append.bytes());
             beginEpoch(append.leaderEpoch(), segments.endOffset());
             rollIfDue(append.bytes(), append.endOffset());
@@ -86,6 +88,8 @@ final class LogWriter {
             LogError error =
                     e instanceof DiskFullException ? LogError.DISK_FULL : LogError.OVERLOADED;
             return append.rejectedInstead(new Rejected(LogFailure.of(error, refused(e))));
+        } finally {
+            producers.cancelReservations();
         }
     }
 
@@ -204,7 +208,8 @@ final class LogWriter {
 
     private boolean isTooOld(Segment active) {
         long ageMs = environment.clock().wallMs() - active.summary().firstAppendTimeMs();
-        return !active.isEmpty() && ageMs >= config.segmentAge().toMillis();
+        // A negative age comes from a clock that was ahead and has been corrected.
+        return !active.isEmpty() && Math.abs(ageMs) >= config.segmentAge().toMillis();
     }
 
     /**
@@ -213,7 +218,6 @@ final class LogWriter {
      */
     void roll() throws IOException {
         if (!segments.active().isEmpty()) {
-            producers.expire(environment.clock().wallMs());
             segments.roll(producers);
         }
     }

@@ -104,13 +104,11 @@ public final class PartitionLog implements AutoCloseable {
                         directory,
                         partition,
                         config.timestampType(),
-                        config.indexIntervalBytes());
-        return new PartitionLog(
-                environment,
-                files,
-                context,
-                config,
-                LogRecovery.run(context, config.flush(), cleanEndOffset));
+                        config.indexIntervalBytes(),
+                        environment.producers().max());
+        RecoveredLog recovered = LogRecovery.run(context, config.flush(), cleanEndOffset);
+        recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
+        return new PartitionLog(environment, files, context, config, recovered);
     }
 
     private PartitionLog(
@@ -342,6 +340,15 @@ public final class PartitionLog implements AutoCloseable {
     /** Closes the active segment if it is older than {@code segment.ms}. Call this regularly. */
     public void rollIfTooOld() throws IOException {
         changingInUpkeep(writer::rollIfTooOld);
+    }
+
+    /**
+     * Forgets producers that have appended nothing for 7 days (P23). Call this regularly.
+     *
+     * @param nowMs time from {@link RetentionClock}
+     */
+    public void expireProducers(long nowMs) {
+        writer.producers().expire(nowMs);
     }
 
     // Durability
@@ -727,7 +734,8 @@ public final class PartitionLog implements AutoCloseable {
      */
     public void restartAt(RestartPoint leader) throws IOException {
         long offset = leader.offset();
-        ProducerStates restarted = ProducerSnapshot.decode(leader.producers(), offset);
+        ProducerStates restarted =
+                ProducerSnapshot.decode(leader.producers(), offset, context.maxProducers());
         guard.exclusively(
                 true,
                 () -> files.patiently(context.directory(), () -> restartAt(leader, restarted)));
@@ -832,6 +840,7 @@ public final class PartitionLog implements AutoCloseable {
                         claims.closeAt(logEndOffset()); // forces the directory too
                         groupCommit.forced(logEndOffset());
                         guard.close();
+                        writer.producers().discard();
                     });
         } catch (IOException e) {
             abandon(); // the caller will not call close again
@@ -844,6 +853,7 @@ public final class PartitionLog implements AutoCloseable {
         guard.lock();
         try {
             guard.close();
+            writer.producers().discard();
             segments.abandon();
             claims.close();
         } finally {

@@ -5,7 +5,6 @@ import static io.taffrail.logstore.SampleBatches.PARTITION;
 
 import io.taffrail.logstore.AppendResult.Appended;
 import io.taffrail.logstore.AppendResult.Duplicate;
-import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.producer.SequenceCheck;
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.LogError;
@@ -41,8 +40,6 @@ final class NaiveLog {
 
     private record Numbered(long producerId, int epoch, Producers.Batch batch) {}
 
-    private final List<Roll> rolls = new ArrayList<>();
-
     long start;
     long end;
     long highWatermark;
@@ -55,9 +52,6 @@ final class NaiveLog {
      * producer state is then correct but perhaps incomplete.
      */
     boolean cutBelowCompacted;
-
-    /** Start of a new segment. Producers that were silent for too long were forgotten then. */
-    private record Roll(long offset, long nowMs) {}
 
     /** Rejection without its message. */
     record Refused(LogError error, Map<String, String> metadata) {
@@ -173,10 +167,6 @@ final class NaiveLog {
         remember(Producers.after(List.of(entry)));
     }
 
-    void rolled(long offset, long nowMs) {
-        rolls.add(new Roll(offset, nowMs));
-    }
-
     // Reading
 
     /**
@@ -245,29 +235,12 @@ final class NaiveLog {
 
     Map<Long, Producers.State> producers() {
         Map<Long, Producers.State> states = new TreeMap<>(producersBefore);
-        int rolled = 0;
         for (Entry entry : originals) {
             if (entry.baseOffset() >= producersFrom) {
-                rolled = expire(states, rolled, entry.baseOffset());
                 Producers.store(states, entry);
             }
         }
-        expire(states, rolled, end);
         return states;
-    }
-
-    private int expire(Map<Long, Producers.State> states, int from, long offset) {
-        int next = from;
-        while (next < rolls.size() && rolls.get(next).offset <= offset) {
-            long nowMs = rolls.get(next).nowMs;
-            states.values()
-                    .removeIf(
-                            state ->
-                                    nowMs - state.lastAppendTimeMs()
-                                            > ProducerStates.EXPIRY.toMillis());
-            next++;
-        }
-        return next;
     }
 
     /** Replaces the producer state at the log end. */
@@ -275,7 +248,6 @@ final class NaiveLog {
         remember(known);
         producersBefore = new TreeMap<>(known);
         producersFrom = end;
-        rolls.clear();
     }
 
     private void remember(Map<Long, Producers.State> states) {
@@ -345,7 +317,6 @@ final class NaiveLog {
     void cutTo(long newEnd) {
         originals.removeIf(entry -> entry.endOffset() > newEnd);
         present.removeIf(entry -> entry.endOffset() > newEnd);
-        rolls.removeIf(roll -> roll.offset > newEnd);
         numbered.removeIf(stored -> stored.batch.lastOffset() >= newEnd);
         end = newEnd;
         highWatermark = Math.min(highWatermark, newEnd);

@@ -51,7 +51,6 @@ final class TwinnedLog {
     private final Deque<String> history;
     private final Deque<Runnable> heldRounds = new ArrayDeque<>();
     private boolean holdRounds;
-    private long lastBase;
     private LogSlice slice;
     private ByteBuffer sliceBytes;
     private boolean cutSinceSlice;
@@ -93,7 +92,6 @@ final class TwinnedLog {
         assertThat(log.recoveryReport().outcome())
                 .as("%s", log.recoveryReport())
                 .isEqualTo(Outcome.CLEAN);
-        lastBase = newestBase();
         twin.durableEnd = twin.end; // opening ends with an fsync
     }
 
@@ -424,7 +422,6 @@ final class TwinnedLog {
         }
         cutSinceSlice = true;
         twin.cutTo(newEnd);
-        lastBase = newestBase();
         if (belowCompacted) {
             // Compaction removed batches because later ones, which are now truncated, were their
             // producers' last. The remaining state must be correct, but may be incomplete.
@@ -517,7 +514,6 @@ final class TwinnedLog {
         letGoOfSlice();
         log.restartAt(leader);
         twin.restartAt(leader.offset(), NaiveLog.decode(leader.producers()));
-        lastBase = newestBase();
         checkAll();
     }
 
@@ -667,10 +663,6 @@ final class TwinnedLog {
         assertThat(log.logEndOffset()).isEqualTo(twin.end);
         assertThat(log.durableEndOffset()).isGreaterThanOrEqualTo(twin.durableEnd);
         assertThat(log.damage()).isEmpty();
-        if (newestBase() > lastBase) {
-            lastBase = newestBase();
-            twin.rolled(lastBase, clock.wallMs());
-        }
     }
 
     /** Checks all entries and all producers. */

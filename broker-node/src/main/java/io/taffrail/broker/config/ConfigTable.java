@@ -247,6 +247,17 @@ final class ConfigTable {
                     "Maximum time that a stopping node waits for calls to end before it cancels"
                             + " them.");
 
+    static final ConfigKey<Optional<Integer>> MAX_PRODUCERS =
+            new ConfigKey<>(
+                    "produce.max.producers",
+                    ValueType.orAuto(ValueType.count(1, Integer.MAX_VALUE)),
+                    "auto",
+                    "Maximum number of idempotent producers that this broker remembers. A producer"
+                            + " counts once for each replica with its records. One partition"
+                            + " gets at most four fifths of what the others leave, and at most"
+                            + " 150,000. A further producer replaces one that was idle for 10"
+                            + " minutes, or is refused. auto: 128 for each MiB of heap.");
+
     static final ConfigKey<Long> PRODUCE_WAITING =
             new ConfigKey<>(
                     "produce.waiting.bytes.per.stream",
@@ -322,6 +333,7 @@ final class ConfigTable {
                                     MAX_REQUEST,
                                     CONNECTION_AGE,
                                     STOP_GRACE,
+                                    MAX_PRODUCERS,
                                     PRODUCE_WAITING,
                                     FETCH_RESPONSE,
                                     FETCH_BUFFER)),

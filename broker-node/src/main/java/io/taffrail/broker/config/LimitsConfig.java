@@ -11,5 +11,7 @@ import io.taffrail.broker.server.ApiLimits;
  * @param api limits for all calls of the API
  * @param produce limits for producers
  * @param fetch limits for consumers
+ * @param maxProducers maximum number of idempotent producers that all logs remember
  */
-public record LimitsConfig(ApiLimits api, ProduceLimits produce, FetchLimits fetch) {}
+public record LimitsConfig(
+        ApiLimits api, ProduceLimits produce, FetchLimits fetch, int maxProducers) {}

@@ -4,6 +4,7 @@ package io.taffrail.broker.config;
 import io.taffrail.broker.fetch.FetchLimits;
 import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.server.ApiLimits;
+import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
@@ -28,7 +29,7 @@ record NodeConfigAssembly(ConfigValues values) {
                 storage(),
                 new ReplicationConfig(
                         values.get(ConfigTable.REPLICA_LAG), values.get(ConfigTable.CATCH_UP_RATE)),
-                new LimitsConfig(api(), produce(), fetch()),
+                new LimitsConfig(api(), produce(), fetch(), maxProducers()),
                 values.get(ConfigTable.LOG_FORMAT),
                 new TracesConfig(
                         values.get(ConfigTable.TRACES_ENDPOINT),
@@ -105,6 +106,10 @@ record NodeConfigAssembly(ConfigValues values) {
     private ProduceLimits produce() {
         return ProduceLimits.DEFAULT.withMaxWaitingBytes(
                 Math.toIntExact(values.get(ConfigTable.PRODUCE_WAITING)));
+    }
+
+    private int maxProducers() {
+        return values.get(ConfigTable.MAX_PRODUCERS).orElseGet(ProducerLimit::auto);
     }
 
     private FetchLimits fetch() {

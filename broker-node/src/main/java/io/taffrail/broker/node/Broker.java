@@ -74,6 +74,7 @@ public final class Broker implements AutoCloseable {
         services = new BrokerServices(setting, links, held, membership.disk(), metrics);
         metrics.watch(held.replicas().counts());
         metrics.watch(membership.disk());
+        metrics.watch(held.producers());
     }
 
     /** Returns the replicas, for tests that inspect their logs. */

@@ -19,6 +19,7 @@ import io.taffrail.broker.replication.stream.LeaderChannels;
 import io.taffrail.broker.replication.stream.ReplicaFetchers;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.RetentionClock;
+import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.Random;
 import java.util.function.LongSupplier;
@@ -27,6 +28,7 @@ import java.util.function.LongSupplier;
  * Replicas of a broker, and the components that work for them.
  *
  * @param reserve free space that appends leave on the disk
+ * @param producers limit of the producers that the logs remember
  * @param faults reports faults of replicas to the controller
  * @param throttle limits the rate of replicas that catch up
  * @param fetchers fetch entries from leaders
@@ -36,6 +38,7 @@ import java.util.function.LongSupplier;
  */
 record HeldReplicas(
         DiskReserve reserve,
+        ProducerLimit producers,
         FaultReporter faults,
         CatchUpThrottle throttle,
         ReplicaFetchers fetchers,
@@ -61,6 +64,7 @@ record HeldReplicas(
                         setting.directory().path(),
                         setting.clock(),
                         config.storage().reserveBytes());
+        ProducerLimit producers = new ProducerLimit(config.limits().maxProducers());
         FaultReporter faults =
                 new FaultReporter(
                         setting.brokerId(),
@@ -90,11 +94,13 @@ record HeldReplicas(
                                 setting.clock(),
                                 setting.threads().flushers(),
                                 reserve,
+                                producers,
                                 setting.directory()),
                         config.topics().defaults());
         RetentionClock retentionClock = new RetentionClock(setting.clock());
         return new HeldReplicas(
                 reserve,
+                producers,
                 faults,
                 throttle,
                 fetchers,

@@ -16,6 +16,7 @@ import io.taffrail.broker.replication.FlushObserver;
 import io.taffrail.broker.replication.ReplicaCounts;
 import io.taffrail.broker.server.CallObserver;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.producer.ProducerLimit;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -140,6 +141,10 @@ public final class NodeMetrics
                 "Size of all logs on this broker",
                 replicas,
                 ReplicaCounts::logBytes);
+    }
+
+    void watch(ProducerLimit producers) {
+        ProducerMetrics.register(registry, producers);
     }
 
     /** Registers the metrics of the node itself. */

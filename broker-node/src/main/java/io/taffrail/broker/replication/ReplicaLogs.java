@@ -9,6 +9,7 @@ import io.taffrail.logstore.LogEnvironment;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.recovery.CleanMark;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
@@ -34,9 +35,20 @@ public final class ReplicaLogs {
     private final Clock clock;
     private final Executor flusher;
     private final DiskReserve reserve;
+    private final ProducerLimit producers;
     private final DataDirectory directory;
     private final MetadataVersion appliedAtStart;
     private final Map<String, Long> cleanEndOffsets;
+
+    /** Creates logs whose limit of producers follows the heap. */
+    ReplicaLogs(
+            FileSystem files,
+            Clock clock,
+            Executor flusher,
+            DiskReserve reserve,
+            DataDirectory directory) {
+        this(files, clock, flusher, reserve, new ProducerLimit(ProducerLimit.auto()), directory);
+    }
 
     /**
      * @param flusher executor for rounds of fsync, each of which blocks a thread
@@ -46,11 +58,13 @@ public final class ReplicaLogs {
             Clock clock,
             Executor flusher,
             DiskReserve reserve,
+            ProducerLimit producers,
             DataDirectory directory) {
         this.files = files;
         this.clock = clock;
         this.flusher = flusher;
         this.reserve = reserve;
+        this.producers = producers;
         this.directory = directory;
         this.appliedAtStart = directory.appliedMetadata();
         this.cleanEndOffsets =
@@ -91,7 +105,7 @@ public final class ReplicaLogs {
             throws IOException {
         Long cleanEnd = cleanEndOffsets.get(partition.directoryName());
         return PartitionLog.open(
-                new LogEnvironment(files, clock, flusher, reserve, listener),
+                new LogEnvironment(files, clock, flusher, reserve, listener, producers),
                 pathOf(partition),
                 partition,
                 config,

@@ -150,6 +150,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
      * start (P16).
      */
     private void retain(LocalReplica replica, PartitionLog log) throws IOException {
+        retentionClock.nowMs().ifPresent(log::expireProducers);
         log.rollIfTooOld();
         OptionalLong now = retentionClock.nowMs();
         if (replica.leader().isPresent() && now.isPresent()) {

@@ -15,6 +15,7 @@ import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.security.CertificateMapping;
 import io.taffrail.broker.security.SecurityConfig;
 import io.taffrail.broker.server.ApiLimits;
+import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.config.TopicDefaults;
@@ -88,6 +89,7 @@ final class NodeConfigTest {
                     "api.max.request.bytes=2097152",
                     "api.connection.max.age.ms=15000",
                     "api.stop.grace.ms=16",
+                    "produce.max.producers=1716",
                     "produce.waiting.bytes.per.stream=1717",
                     "fetch.max.response.bytes=1818",
                     "fetch.buffer.bytes=1919191",
@@ -156,7 +158,8 @@ final class NodeConfigTest {
                                 new LimitsConfig(
                                         ApiLimits.DEFAULTS,
                                         ProduceLimits.DEFAULT,
-                                        FetchLimits.DEFAULT),
+                                        FetchLimits.DEFAULT,
+                                        ProducerLimit.auto()),
                                 LogFormat.TEXT,
                                 new TracesConfig(Optional.empty(), 1),
                                 Optional.empty()));
@@ -215,7 +218,8 @@ final class NodeConfigTest {
                                                 FetchLimits.DEFAULT.onReadyThresholdBytes(),
                                                 1919191,
                                                 FetchLimits.DEFAULT.idleInterval(),
-                                                FetchLimits.DEFAULT.tailAge())),
+                                                FetchLimits.DEFAULT.tailAge()),
+                                        1716),
                                 LogFormat.JSON,
                                 new TracesConfig(
                                         Optional.of(URI.create("https://otel:4318")), 0.25),

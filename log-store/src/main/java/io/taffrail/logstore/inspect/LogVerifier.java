@@ -228,7 +228,7 @@ public final class LogVerifier {
         for (ProducerSnapshot snapshot : ProducerSnapshot.list(log.files(), log.directory())) {
             String name = snapshot.path().getFileName().toString();
             try {
-                var unused = snapshot.read();
+                snapshot.verify();
                 if (snapshot.offset() > endOffset) {
                     note(name, "it is not used, because it lies above the log end " + endOffset);
                 }

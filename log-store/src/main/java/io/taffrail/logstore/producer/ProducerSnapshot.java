@@ -7,12 +7,10 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
 import java.io.IOException;
-import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -38,12 +36,12 @@ import java.util.Map;
 public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     public static final String SUFFIX = ".producers";
 
-    private static final int MAGIC = 0x53504654;
-    private static final int VERSION = 1;
-    private static final int FIXED_BYTES = 20;
-    private static final int PRODUCER_BYTES = 24;
-    private static final int BATCH_BYTES = 24;
-    private static final int CHECKSUMS = -1; // in place of an epoch
+    static final int MAGIC = 0x53504654;
+    static final int VERSION = 1;
+    static final int FIXED_BYTES = 20;
+    static final int PRODUCER_BYTES = 24;
+    static final int BATCH_BYTES = 24;
+    static final int CHECKSUMS = -1; // in place of an epoch
 
     /** Returns the snapshots in a directory, ordered by offset. */
     public static List<ProducerSnapshot> list(FileSystem files, Path directory) throws IOException {
@@ -74,21 +72,22 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     }
 
     /**
-     * Reads the file.
+     * Reads as many of the most recent producers as a log may have under this {@link
+     * ProducerLimit}.
      *
      * @throws DamagedFileException if the contents are not what was written
      */
-    public ProducerStates read() throws IOException {
-        ByteBuffer bytes;
+    public ProducerStates read(int maxProducers) throws IOException {
         try (LogFile file = files.open(path, OpenMode.READ)) {
-            bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            file.read(0, bytes);
-        }
-        try {
-            return decode(bytes.flip(), offset);
+            return new SnapshotReader(file::read, file.size(), maxProducers).read(offset);
         } catch (IllegalArgumentException e) {
             throw new DamagedFileException(path, e.getMessage());
         }
+    }
+
+    /** Throws a {@link DamagedFileException} if the contents are not what was written. */
+    public void verify() throws IOException {
+        var unused = read(1);
     }
 
     /**
@@ -96,13 +95,14 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
      * entries (P23).
      */
     public static ByteBuffer encode(ProducerStates states, long offset) {
+        Map<Long, ProducerState> byId = states.byId();
         int size = FIXED_BYTES + Integer.BYTES;
-        for (ProducerState state : states.byId().values()) {
+        for (ProducerState state : byId.values()) {
             size += 2 * (PRODUCER_BYTES + state.batches().size() * BATCH_BYTES);
         }
         ByteBuffer bytes = ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
-        bytes.putInt(MAGIC).putInt(VERSION).putLong(offset).putInt(2 * states.size());
-        states.byId().forEach((id, state) -> encode(bytes, id, state));
+        bytes.putInt(MAGIC).putInt(VERSION).putLong(offset).putInt(2 * byId.size());
+        byId.forEach((id, state) -> encode(bytes, id, state));
         return bytes.putInt(Checksum.of(bytes.duplicate().flip())).flip();
     }
 
@@ -122,70 +122,17 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     }
 
     /**
-     * Reads what {@link #encode} wrote.
+     * Reads what {@link #encode} wrote, as {@link #read} does.
      *
      * @throws IllegalArgumentException if the bytes are damaged; the message says where
      */
-    public static ProducerStates decode(ByteBuffer encoded, long offset) {
-        ByteBuffer bytes = encoded.slice().order(ByteOrder.LITTLE_ENDIAN);
-        int body = bytes.remaining() - Integer.BYTES;
-        require(
-                body >= FIXED_BYTES
-                        && Checksum.of(bytes.duplicate().limit(body)) == bytes.getInt(body),
-                "its checksum");
-        try {
-            require(bytes.getInt() == MAGIC && bytes.getInt() == VERSION, "its magic or version");
-            require(bytes.getLong() == offset, "its offset");
-            int count = bytes.getInt();
-            Map<Long, ProducerState> byId = new HashMap<>();
-            for (int i = 0; i < count; i++) {
-                ByteBuffer block = nextBlock(bytes);
-                ByteBuffer checksums = ByteBuffer.allocate(block.limit());
-                if (block.getInt(Long.BYTES) == CHECKSUMS) {
-                    checksums = block;
-                    block = nextBlock(bytes);
-                    i++;
-                    require(checksums.limit() == block.limit(), "its number of checksums");
-                }
-                byId.put(block.getLong(), decodeState(block, checksums));
-            }
-            require(bytes.position() == body, "its length");
-            return new ProducerStates(byId);
-        } catch (BufferUnderflowException e) {
-            throw new IllegalArgumentException("its length", e);
-        }
-    }
-
-    private static ByteBuffer nextBlock(ByteBuffer bytes) {
-        require(bytes.remaining() >= PRODUCER_BYTES, "its length");
-        int count = bytes.getInt(bytes.position() + PRODUCER_BYTES - Integer.BYTES);
-        require(count > 0 && count <= ProducerState.REMEMBERED_BATCHES, "its number of batches");
-        byte[] block = new byte[PRODUCER_BYTES + count * BATCH_BYTES];
-        bytes.get(block);
-        return ByteBuffer.wrap(block).order(ByteOrder.LITTLE_ENDIAN);
-    }
-
-    private static ProducerState decodeState(ByteBuffer block, ByteBuffer checksums) {
-        int epoch = block.getInt();
-        long lastAppendTimeMs = block.getLong();
-        List<SequencedBatch> batches = new ArrayList<>(block.getInt());
-        while (block.hasRemaining()) {
-            int at = block.position();
-            batches.add(
-                    new SequencedBatch(
-                            block.getInt(),
-                            block.getInt(),
-                            block.getLong(),
-                            block.getLong(),
-                            checksums.getInt(at),
-                            checksums.getLong(at + BATCH_BYTES - Long.BYTES)));
-        }
-        return new ProducerState(epoch, lastAppendTimeMs, batches);
-    }
-
-    private static void require(boolean holds, String what) {
-        if (!holds) {
-            throw new IllegalArgumentException(what + " is wrong");
-        }
+    public static ProducerStates decode(ByteBuffer encoded, long offset, int maxProducers)
+            throws IOException {
+        SnapshotReader.Source source =
+                (position, target) ->
+                        target.put(
+                                encoded.slice(
+                                        encoded.position() + (int) position, target.remaining()));
+        return new SnapshotReader(source, encoded.remaining(), maxProducers).read(offset);
     }
 }

@@ -23,12 +23,28 @@ record ProducerState(int epoch, long lastAppendTimeMs, List<SequencedBatch> batc
         return new ProducerState(epoch, batch.appendTimeMs(), List.of(batch));
     }
 
-    ProducerState plus(SequencedBatch batch) {
-        int kept = Math.min(batches.size(), REMEMBERED_BATCHES - 1);
+    /** Adds a batch. Unless {@code mayGrow}, it replaces the oldest one. */
+    ProducerState plus(SequencedBatch batch, boolean mayGrow) {
+        int kept = Math.min(mayGrow ? batches.size() : earlierBatches(), REMEMBERED_BATCHES - 1);
         List<SequencedBatch> next = new ArrayList<>(kept + 1);
         next.addAll(batches.subList(batches.size() - kept, batches.size()));
         next.add(batch);
         return new ProducerState(epoch, batch.appendTimeMs(), next);
+    }
+
+    ProducerState withoutEarlierBatches() {
+        return earlierBatches() == 0 ? this : startingWith(epoch, last());
+    }
+
+    int earlierBatches() {
+        return batches.size() - 1;
+    }
+
+    /**
+     * Returns whether the last batch is old. A time far ahead comes from a clock that was wrong.
+     */
+    boolean isIdle(long nowMs) {
+        return Math.abs(nowMs - lastAppendTimeMs) > ProducerLimit.IDLE.toMillis();
     }
 
     SequencedBatch last() {

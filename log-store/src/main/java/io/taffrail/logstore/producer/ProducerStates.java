@@ -6,40 +6,53 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /**
- * State of all producers of one partition. It depends only on the entries of the log in their
- * order, so leader, follower and recovery get the same result. Needs the log's lock.
+ * State of the producers of one partition. It follows from the entries of the log in their order,
+ * so leader, follower and recovery get the same result, except for what each has forgotten.
+ *
+ * <p>Needs the log's lock, except to forget. That takes only this object's lock, so that a log can
+ * make room in another one whose disk hangs.
  */
 public final class ProducerStates {
     /** Time after its last batch, by append time, after which a producer is forgotten. */
     public static final Duration EXPIRY = Duration.ofDays(7);
 
-    private final Map<Long, ProducerState> byId;
     private final ProducerStates beneath; // null except in an overlay
+    private Map<Long, ProducerState> byId = new LinkedHashMap<>(); // by last offset
+    private ProducerLimit limit;
+    private int peakSize;
+    private int reserved;
 
     public ProducerStates() {
-        this(new HashMap<>());
+        this(Integer.MAX_VALUE);
     }
 
-    ProducerStates(Map<Long, ProducerState> byId) {
-        this(byId, null);
+    /**
+     * Creates a state that has a limit of {@code maxProducers} to itself, until {@link #countIn}.
+     */
+    public ProducerStates(int maxProducers) {
+        this(maxProducers, null);
     }
 
-    private ProducerStates(Map<Long, ProducerState> byId, ProducerStates beneath) {
-        this.byId = byId;
+    private ProducerStates(int maxProducers, ProducerStates beneath) {
         this.beneath = beneath;
+        this.limit = new ProducerLimit(maxProducers);
+        limit.add(this);
     }
 
-    Map<Long, ProducerState> byId() {
-        return byId;
+    /** Returns a copy of the states. */
+    synchronized Map<Long, ProducerState> byId() {
+        return new LinkedHashMap<>(byId);
     }
 
-    public int size() {
+    public synchronized int size() {
         return byId.size();
     }
 
@@ -47,10 +60,10 @@ public final class ProducerStates {
      * Returns an overlay for trying out batches. What is stored in it does not change this object.
      */
     public ProducerStates overlay() {
-        return new ProducerStates(new HashMap<>(), this);
+        return new ProducerStates(Integer.MAX_VALUE, this);
     }
 
-    private ProducerState find(long producerId) {
+    private synchronized ProducerState find(long producerId) {
         ProducerState state = byId.get(producerId);
         return state == null && beneath != null ? beneath.find(producerId) : state;
     }
@@ -63,7 +76,7 @@ public final class ProducerStates {
         ProducerState state = find(producerId);
         if (state == null) {
             return firstSequence == 0
-                    ? new SequenceCheck.Next()
+                    ? new SequenceCheck.First()
                     : refused(LogError.UNKNOWN_PRODUCER, 0);
         }
         if (epoch < state.epoch()) {
@@ -110,9 +123,30 @@ public final class ProducerStates {
         SequencedBatch batch = SequencedBatch.of(entry, at);
         ProducerState known = find(producerId);
         boolean continues = known != null && known.epoch() == epoch;
-        byId.put(
-                producerId,
-                continues ? known.plus(batch) : ProducerState.startingWith(epoch, batch));
+        ProducerState next =
+                continues
+                        ? known.plus(batch, limit.freeEarlierBatches() > 0)
+                        : ProducerState.startingWith(epoch, batch);
+        if (put(producerId, next)) {
+            limit.enforce(this, batch.appendTimeMs());
+        }
+    }
+
+    /** Makes a producer the most recent one. Returns whether it is new and had no reservation. */
+    synchronized boolean put(long producerId, ProducerState state) {
+        ProducerState before = byId.remove(producerId);
+        byId.put(producerId, state);
+        peakSize = Math.max(peakSize, byId.size());
+        limit.count(0, state.earlierBatches() - (before == null ? 0 : before.earlierBatches()));
+        if (before != null) {
+            return false;
+        }
+        if (reserved > 0) {
+            reserved--;
+            return false;
+        }
+        limit.count(1, 0);
+        return true;
     }
 
     /**
@@ -124,8 +158,94 @@ public final class ProducerStates {
         return state == null ? OptionalLong.empty() : OptionalLong.of(state.last().lastOffset());
     }
 
-    /** Forgets producers whose last batch is older than {@link #EXPIRY}. */
-    public void expire(long nowMs) {
-        byId.values().removeIf(state -> nowMs - state.lastAppendTimeMs() > EXPIRY.toMillis());
+    // The limit
+
+    /** Moves these producers under the limit of the node, which may forget some in any log. */
+    public void countIn(ProducerLimit shared, long nowMs) {
+        synchronized (this) {
+            limit = shared;
+            limit.count(
+                    byId.size(),
+                    byId.values().stream().mapToInt(ProducerState::earlierBatches).sum());
+            forgetEarlierBatches(state -> limit.freeEarlierBatches() < 0);
+        }
+        shared.add(this);
+        shared.enforce(this, nowMs);
+    }
+
+    /** Frees the room of all producers, because the log was closed or has a new state. */
+    public void discard() {
+        limit.remove(this);
+        forgetOldest(Integer.MAX_VALUE);
+    }
+
+    /** Reserves room for a new producer until {@link #stored}. Returns false if there is none. */
+    public boolean reserve(long nowMs) {
+        boolean granted = limit.reserve(this, reserved, nowMs);
+        reserved += granted ? 1 : 0;
+        return granted;
+    }
+
+    /** Frees the room of new producers whose batches were not stored. */
+    public void cancelReservations() {
+        limit.count(-reserved, 0);
+        reserved = 0;
+    }
+
+    // Forgetting
+
+    /**
+     * Forgets producers whose last batch is older than {@link #EXPIRY}. If room for batches is
+     * scarce, idle producers keep only their last one.
+     */
+    public synchronized void expire(long nowMs) {
+        for (Iterator<ProducerState> each = byId.values().iterator(); each.hasNext(); ) {
+            ProducerState state = each.next();
+            if (nowMs - state.lastAppendTimeMs() > EXPIRY.toMillis()) {
+                each.remove();
+                limit.count(-1, -state.earlierBatches());
+            }
+        }
+        shrink();
+        forgetEarlierBatches(
+                state ->
+                        state.isIdle(nowMs)
+                                && limit.freeEarlierBatches() < limit.maxEarlierBatches() / 2);
+    }
+
+    private void forgetEarlierBatches(Predicate<ProducerState> condition) {
+        for (Map.Entry<Long, ProducerState> producer : byId.entrySet()) {
+            ProducerState state = producer.getValue();
+            if (condition.test(state)) {
+                limit.count(0, -state.earlierBatches());
+                producer.setValue(state.withoutEarlierBatches());
+            }
+        }
+    }
+
+    synchronized boolean forgetOldestIfIdle(long nowMs) {
+        return !byId.isEmpty()
+                && byId.values().iterator().next().isIdle(nowMs)
+                && forgetOldest(1) == 1;
+    }
+
+    /** Forgets up to {@code count} of the least recent producers, and returns their number. */
+    synchronized int forgetOldest(int count) {
+        int forgotten = 0;
+        Iterator<ProducerState> each = byId.values().iterator();
+        for (; forgotten < count && each.hasNext(); forgotten++) {
+            limit.count(-1, -each.next().earlierBatches());
+            each.remove();
+        }
+        shrink();
+        return forgotten;
+    }
+
+    /** Replaces a map that is mostly empty, because its table never gets smaller. */
+    private void shrink() {
+        if (byId.size() < peakSize / 4) {
+            byId = new LinkedHashMap<>(byId);
+            peakSize = byId.size();
+        }
     }
 }

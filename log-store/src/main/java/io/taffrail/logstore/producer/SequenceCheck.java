@@ -9,6 +9,9 @@ public sealed interface SequenceCheck {
     /** The batch can be appended, because it is the next of its producer or has no producer id. */
     record Next() implements SequenceCheck {}
 
+    /** The batch is the first of a new producer. It can be appended if there is room for one. */
+    record First() implements SequenceCheck {}
+
     /**
      * The batch's sequences were used before, perhaps for other records. {@code stored} says where,
      * if a remembered batch has the same sequences.

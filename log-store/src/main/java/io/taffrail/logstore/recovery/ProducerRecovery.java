@@ -27,7 +27,7 @@ public final class ProducerRecovery {
                 continue;
             }
             try {
-                snapshot.read();
+                snapshot.verify();
             } catch (DamagedFileException e) {
                 notes.add(e.getMessage());
                 context.files().delete(snapshot.path());
@@ -39,13 +39,13 @@ public final class ProducerRecovery {
     /** Returns the producer state after all entries that end at or below {@code offset}. */
     public static ProducerStates asOf(long offset, SegmentContext context, List<Segment> segments)
             throws IOException {
-        ProducerStates producers = new ProducerStates();
+        ProducerStates producers = new ProducerStates(context.maxProducers());
         long from = segments.get(0).baseOffset();
         for (ProducerSnapshot snapshot :
                 ProducerSnapshot.list(context.files(), context.directory())) {
             if (snapshot.offset() <= offset) {
                 try {
-                    producers = snapshot.read();
+                    producers = snapshot.read(context.maxProducers());
                     from = snapshot.offset();
                 } catch (DamagedFileException e) {
                     // An older snapshot and the entries after it give the same result.

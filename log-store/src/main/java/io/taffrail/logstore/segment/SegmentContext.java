@@ -9,13 +9,15 @@ import java.nio.file.Path;
  * Settings and files that all segments of a log share.
  *
  * @param indexIntervalBytes bytes of log for each slot of an index
+ * @param maxProducers limit of the node, which also bounds each producer state that is rebuilt
  */
 public record SegmentContext(
         FileSystem files,
         Path directory,
         TopicPartition partition,
         TimestampType timestampType,
-        int indexIntervalBytes) {
+        int indexIntervalBytes,
+        int maxProducers) {
     public static final String LOG_SUFFIX = ".log";
 
     /**

@@ -9,6 +9,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.RecordBatchLayout;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -93,16 +94,16 @@ class ProducerStatesTest {
     }
 
     @Test
-    void snapshotIsReadBackAsItWasAndEveryFlippedBitIsNoticed() {
+    void snapshotIsReadBackAsItWasAndEveryFlippedBitIsNoticed() throws IOException {
         store(7, 0, 0, 3);
         store(9, 4, 0, 1);
         ByteBuffer snapshot = ProducerSnapshot.encode(states, 4);
-        assertThat(ProducerSnapshot.decode(snapshot, 4).byId()).isEqualTo(states.byId());
+        assertThat(ProducerSnapshot.decode(snapshot, 4, 10).byId()).isEqualTo(states.byId());
         for (int bit = 0; bit < snapshot.limit() * 8; bit++) {
             byte[] flipped = new byte[snapshot.limit()];
             snapshot.get(0, flipped);
             flipped[bit / 8] ^= (byte) (1 << (bit % 8));
-            assertThatThrownBy(() -> ProducerSnapshot.decode(ByteBuffer.wrap(flipped), 4))
+            assertThatThrownBy(() -> ProducerSnapshot.decode(ByteBuffer.wrap(flipped), 4, 10))
                     .isInstanceOf(IllegalArgumentException.class);
         }
     }

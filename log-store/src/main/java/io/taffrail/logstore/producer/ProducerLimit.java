@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore.producer;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Limit of the producers that the logs of a node remember together (P23). A producer counts once in
+ * each log. Leaders forget idle producers to make room, and otherwise refuse new ones. Followers
+ * and recovery cannot refuse, so they forget the least recent ones too.
+ *
+ * <p>Thread-safe. Its lock comes before that of a {@link ProducerStates}. Neither is held during
+ * I/O, and batches of known producers do not take this one.
+ */
+public final class ProducerLimit {
+    /** Time without a batch after which a producer is assumed to have no retry left. */
+    public static final Duration IDLE = Duration.ofMinutes(10);
+
+    /** Average number of batches before its last one that are remembered for a producer. */
+    private static final int EARLIER_BATCHES = 5;
+
+    /** Heap of one producer: about 210 bytes, and 60 for each earlier batch. */
+    private static final int PRODUCER_BYTES = 512;
+
+    /** Keeps a snapshot below 256 MiB, so that it fits into one message to a new replica. */
+    private static final int MAX_IN_SNAPSHOT = 150_000;
+
+    /**
+     * A log may have this multiple of the free room, so that full logs leave some to the others.
+     */
+    private static final long SHARE_OF_FREE = 4;
+
+    private final int max;
+    private final Set<ProducerStates> logs = new LinkedHashSet<>();
+    private final AtomicInteger producers = new AtomicInteger(); // including reservations
+    private final AtomicLong earlierBatches = new AtomicLong();
+    private final AtomicLong evictions = new AtomicLong();
+
+    public ProducerLimit(int max) {
+        if (max < 1) {
+            throw new IllegalArgumentException("max is " + max + ", but must be at least 1");
+        }
+        this.max = max;
+    }
+
+    /** Returns the number of producers that fit into a sixteenth of this process's heap. */
+    public static int auto() {
+        return (int)
+                Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 16 / PRODUCER_BYTES);
+    }
+
+    public int max() {
+        return max;
+    }
+
+    public int producers() {
+        return producers.get();
+    }
+
+    /** Returns how many producers were forgotten before their expiry. */
+    public long evictions() {
+        return evictions.get();
+    }
+
+    int maxOfOneLog() {
+        return (int) Math.min(MAX_IN_SNAPSHOT, max - max / (SHARE_OF_FREE + 1));
+    }
+
+    long maxEarlierBatches() {
+        return (long) EARLIER_BATCHES * max;
+    }
+
+    long freeEarlierBatches() {
+        return maxEarlierBatches() - earlierBatches.get();
+    }
+
+    void count(int moreProducers, int moreEarlierBatches) {
+        // Most appends change neither, and must not contend for the counters.
+        if (moreProducers != 0) {
+            producers.addAndGet(moreProducers);
+        }
+        if (moreEarlierBatches != 0) {
+            earlierBatches.addAndGet(moreEarlierBatches);
+        }
+    }
+
+    synchronized void add(ProducerStates log) {
+        logs.add(log);
+    }
+
+    synchronized void remove(ProducerStates log) {
+        logs.remove(log);
+    }
+
+    /**
+     * Counts a new producer of a log, if there is room or idle producers can make some.
+     *
+     * @param reserved number of producers that were counted for the log and are not in it yet
+     */
+    synchronized boolean reserve(ProducerStates log, int reserved, long nowMs) {
+        BooleanSupplier logIsFull = () -> log.size() + reserved >= maxOfOneLog();
+        BooleanSupplier nodeIsFull =
+                () -> log.size() + reserved >= SHARE_OF_FREE * (max - producers());
+        evictIdle(log, nowMs, () -> logIsFull.getAsBoolean() || nodeIsFull.getAsBoolean());
+        if (logIsFull.getAsBoolean()) {
+            return false;
+        }
+        evictIdleOfLargeLogs(nowMs, nodeIsFull);
+        if (nodeIsFull.getAsBoolean()) {
+            return false;
+        }
+        count(1, 0);
+        return true;
+    }
+
+    /**
+     * Forgets producers until the limit holds again, after a log got some without a reservation.
+     */
+    synchronized void enforce(ProducerStates grown, long nowMs) {
+        evictions.addAndGet(grown.forgetOldest(grown.size() - maxOfOneLog()));
+        evictIdleOfLargeLogs(nowMs, () -> producers() > max);
+        for (int forgotten = 1; forgotten > 0 && producers() > max; ) {
+            ProducerStates largest =
+                    Collections.max(logs, Comparator.comparingInt(ProducerStates::size));
+            forgotten = largest.forgetOldest(Math.min(producers() - max, 1 + largest.size() / 8));
+            evictions.addAndGet(forgotten);
+        }
+    }
+
+    /**
+     * Spares each log an equal share of half the limit, so that a flood does not empty quiet logs.
+     */
+    private void evictIdleOfLargeLogs(long nowMs, BooleanSupplier needed) {
+        int spared = max / 2 / logs.size();
+        for (ProducerStates log : logs) {
+            if (!needed.getAsBoolean()) {
+                return;
+            }
+            evictIdle(log, nowMs, () -> log.size() > spared && needed.getAsBoolean());
+        }
+    }
+
+    private void evictIdle(ProducerStates log, long nowMs, BooleanSupplier needed) {
+        while (needed.getAsBoolean() && log.forgetOldestIfIdle(nowMs)) {
+            evictions.incrementAndGet();
+        }
+    }
+}
