@@ -15,6 +15,7 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.group.GroupIds;
 import java.util.List;
 import java.util.UUID;
 
@@ -23,7 +24,7 @@ import java.util.UUID;
  * coordinators need not.
  */
 final class GroupRules {
-    private static final int MAX_ID_BYTES = 255;
+    private static final int MAX_ID_BYTES = GroupIds.MAX_BYTES;
     private static final int MAX_METADATA_BYTES = 4_096;
     private static final int MAX_POSITIONS = 10_000;
     private static final int MAX_REJOIN_TIMEOUT_MS = 1_800_000;
