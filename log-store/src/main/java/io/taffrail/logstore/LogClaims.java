@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * Before entries are removed, the claims about them are lowered.
  *
  * <p>Any thread may read. Changes need the log's lock, except that a round of fsync changes the
- * recovery point and {@code fsynced-end} without it.
+ * recovery point and {@code fsynced-end} without it, and that the high watermark rises without it.
  */
 final class LogClaims {
     private static final Logger LOG = LoggerFactory.getLogger(LogClaims.class);

@@ -25,7 +25,7 @@ import java.util.OptionalLong;
  */
 final class LogWriter {
     private final LogEnvironment environment;
-    private LogConfig config;
+    private volatile LogConfig config;
     private final Path directory;
     private final LogSegments segments;
     private final LeaderEpochs epochs;

@@ -62,6 +62,11 @@ public final class PartitionLog implements AutoCloseable {
     private final GroupCommit groupCommit;
     private final IoTimer forcing;
 
+    /** Held inside the lock while the log end falls, so the high watermark cannot pass it. */
+    private final Object shortening = new Object();
+
+    private final Object reconfiguring = new Object();
+
     /**
      * Holds the lock for all changes to the fields below. Their classes say what may be read
      * without it.
@@ -187,13 +192,10 @@ public final class PartitionLog implements AutoCloseable {
                             + " depend on them: "
                             + changed);
         }
-        guard.lock();
-        try {
+        synchronized (reconfiguring) { // not the lock, which a write that hangs may hold
             config = changed;
             validator = new BatchValidator(changed.batchLimits());
             writer.reconfigure(changed);
-        } finally {
-            guard.unlock();
         }
     }
 
@@ -303,9 +305,29 @@ public final class PartitionLog implements AutoCloseable {
     public List<AppendResult> appendAsLeader(
             List<ProducedBatch> batches, int leaderEpoch, OptionalLong expectedBaseOffset)
             throws IOException {
+        return checkAsLeader(batches, leaderEpoch, expectedBaseOffset).write();
+    }
+
+    /** Batches from a producer that are checked, but not yet in the log. */
+    public interface CheckedAppend {
+        /** Appends the batches. Call this once, on any thread. */
+        List<AppendResult> write() throws IOException;
+    }
+
+    /**
+     * Does the part of {@link #appendAsLeader(List, int, OptionalLong)} that needs neither the lock
+     * nor the disk, and returns the rest.
+     */
+    public CheckedAppend checkAsLeader(
+            List<ProducedBatch> batches, int leaderEpoch, OptionalLong expectedBaseOffset) {
         LeaderAppend append =
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
         append.validate(batches, validator);
+        return () -> write(append, expectedBaseOffset);
+    }
+
+    private List<AppendResult> write(LeaderAppend append, OptionalLong expectedBaseOffset)
+            throws IOException {
         while (true) {
             List<AppendResult> results = changing(() -> writer.append(append, expectedBaseOffset));
             if (!append.hasUncheckedRetries()) {
@@ -580,14 +602,11 @@ public final class PartitionLog implements AutoCloseable {
 
     /**
      * Raises the high watermark to {@code offset}, or to the log end if that is lower. Never lowers
-     * it.
+     * it. Waits for a truncation, but for no other change.
      */
     public void advanceHighWatermark(long offset) {
-        guard.lock();
-        try {
+        synchronized (shortening) {
             claims.raiseHighWatermark(Math.min(offset, logEndOffset()));
-        } finally {
-            guard.unlock();
         }
     }
 
@@ -687,9 +706,7 @@ public final class PartitionLog implements AutoCloseable {
                                                 floor));
                     }
                     if (offset < logEndOffset() || !damage().isEmpty()) {
-                        files.patiently(
-                                context.directory(),
-                                () -> cut(Math.min(offset, logEndOffset()), floor));
+                        shorten(() -> cut(Math.min(offset, logEndOffset()), floor));
                     }
                 });
         return logEndOffset();
@@ -702,6 +719,12 @@ public final class PartitionLog implements AutoCloseable {
      */
     public long endIfTruncated(long offset) throws IOException {
         return segments.endIfCut(Math.min(offset, logEndOffset()));
+    }
+
+    private void shorten(LogGuard.Change change) throws IOException {
+        synchronized (shortening) {
+            files.patiently(context.directory(), change);
+        }
     }
 
     private void cut(long offset, long floor) throws IOException {
@@ -736,9 +759,7 @@ public final class PartitionLog implements AutoCloseable {
         long offset = leader.offset();
         ProducerStates restarted =
                 ProducerSnapshot.decode(leader.producers(), offset, context.maxProducers());
-        guard.exclusively(
-                true,
-                () -> files.patiently(context.directory(), () -> restartAt(leader, restarted)));
+        guard.exclusively(true, () -> shorten(() -> restartAt(leader, restarted)));
     }
 
     private void restartAt(RestartPoint leader, ProducerStates restarted) throws IOException {
