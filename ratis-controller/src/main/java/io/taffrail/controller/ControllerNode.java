@@ -324,6 +324,11 @@ public final class ControllerNode implements AutoCloseable {
         return controller.active();
     }
 
+    /** Calls {@link ControllerServices#onServerStalled}. */
+    public void onServerStalled() {
+        controller.onServerStalled();
+    }
+
     /** Returns the node id of the active controller, if it is known here. */
     public OptionalInt activeControllerId() {
         return controller.quorum().leaderNodeId();

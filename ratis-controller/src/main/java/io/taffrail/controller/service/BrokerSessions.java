@@ -77,6 +77,14 @@ final class BrokerSessions {
         session(brokerId, brokerEpoch, now).applying(now);
     }
 
+    /** Ignores the silence of a broker until now, because this controller has caused it. */
+    void excuse(int brokerId, long now) {
+        BrokerSession session = sessions.get(brokerId);
+        if (session != null && session.goneAt().isEmpty()) {
+            session.forgive(now);
+        }
+    }
+
     /** Called when the broker's stream has ended. */
     void broken(int brokerId, long brokerEpoch, long now) {
         session(brokerId, brokerEpoch, now).broken(now);

@@ -42,6 +42,7 @@ public final class ControllerServices implements AutoCloseable {
     private final Consumer<String> onDeath;
     private final LateQuorum quorum = new LateQuorum();
     private final MetadataFeed feed;
+    private final SessionDuties sessions;
     private final ActiveDuties duties;
     private final List<BindableService> services;
 
@@ -67,7 +68,7 @@ public final class ControllerServices implements AutoCloseable {
         this.onDeath = onDeath;
         this.feed = new MetadataFeed(quorum::clusterId, clock, executors.feed());
         Proposer proposer = new Log();
-        SessionDuties sessions =
+        this.sessions =
                 new SessionDuties(
                         quorum::clusterId,
                         proposer,
@@ -154,6 +155,11 @@ public final class ControllerServices implements AutoCloseable {
         } catch (RuntimeException | Error e) { // else the executor stops the timer for good
             log.error("a task of the controller's timer failed; the timer continues", e);
         }
+    }
+
+    /** Called while the server of the services delays requests, heartbeats among them (P6). */
+    public void onServerStalled() {
+        sessions.run(sessions::excuseAll);
     }
 
     /** Returns the services. The node serves them on its API port. */

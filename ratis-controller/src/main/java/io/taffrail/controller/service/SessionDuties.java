@@ -61,6 +61,7 @@ final class SessionDuties {
     private final boolean replaceLostDisks;
     private final Map<Integer, SessionStream> streams = new HashMap<>();
     private final Set<Integer> fencing = new HashSet<>();
+    private final List<Integer> awaitingLog = new ArrayList<>(); // a broker id for each request
     private final SharedNodeIds sharedNodeIds = new SharedNodeIds();
 
     SessionDuties(
@@ -106,6 +107,7 @@ final class SessionDuties {
      */
     void begin() {
         fencing.clear();
+        awaitingLog.clear();
         sharedNodeIds.clear();
         sessions.begin(proposer.state().image(), clock.nanoTime());
     }
@@ -120,12 +122,31 @@ final class SessionDuties {
     /** Fences silent brokers and probes those without a session. Must be called often. */
     void tick() {
         MetadataImage image = proposer.state().image();
+        awaitingLog.forEach(brokerId -> sessions.excuse(brokerId, clock.nanoTime()));
         for (BrokerEntry broker : sessions.due(image, clock.nanoTime())) {
             if (fencing.add(broker.brokerId())) {
                 beginToFence(broker);
             }
         }
         image.brokers().forEach(this::lookFor);
+    }
+
+    /** Ignores all silence until now, because heartbeats could not reach this thread (P6). */
+    void excuseAll() {
+        proposer.state()
+                .image()
+                .brokers()
+                .forEach(broker -> sessions.excuse(broker.brokerId(), clock.nanoTime()));
+    }
+
+    /**
+     * Ignores the silence of a broker while its request waits for the log, whose disk may hang. The
+     * broker sends nothing before the answer (P6).
+     */
+    private void excuseUntil(CompletableFuture<?> proposed, Integer brokerId) {
+        awaitingLog.add(brokerId);
+        var unused =
+                proposed.whenComplete((result, thrown) -> run(() -> awaitingLog.remove(brokerId)));
     }
 
     /**
@@ -225,7 +246,13 @@ final class SessionDuties {
                         request.toBuilder().setReplaceLostDisk(replaceLostDisks).build());
         requireNoTwin(command);
         requireDisk(command);
-        then(proposer.propose(command), applied -> registered(stream, applied), stream::end);
+        CompletableFuture<Applied> proposed = proposer.propose(command);
+        proposer.state()
+                .image()
+                .broker(command.brokerId())
+                .filter(known -> known.incarnationId().equals(command.incarnationId()))
+                .ifPresent(known -> excuseUntil(proposed, known.brokerId()));
+        then(proposed, applied -> registered(stream, applied), stream::end);
     }
 
     /**
@@ -336,6 +363,7 @@ final class SessionDuties {
         if (proposed.isDone() && !proposed.isCompletedExceptionally()) {
             answer(stream);
         } else {
+            excuseUntil(proposed, broker.brokerId());
             then(proposed, done -> answer(stream), stream::end);
         }
     }

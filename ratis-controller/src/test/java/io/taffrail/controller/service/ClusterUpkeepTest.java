@@ -39,6 +39,7 @@ class ClusterUpkeepTest {
     /** Log that commits and applies each command at once. */
     static final class LocalLog implements Proposer {
         final List<Command> proposed = new ArrayList<>();
+        CompletableFuture<Void> disk = CompletableFuture.completedFuture(null); // delays answers
         private ControllerState state = ControllerState.EMPTY;
         private long index;
         private boolean failNext;
@@ -85,7 +86,7 @@ class ClusterUpkeepTest {
             Decision decision = state.decide(command, at, 1000);
             assertThat(decision.refusal()).isEmpty();
             state = state.after(decision, at);
-            return CompletableFuture.completedFuture(new Applied(at, decision, state));
+            return disk.thenApply(written -> new Applied(at, decision, state));
         }
     }
 
