@@ -2,7 +2,7 @@
 <!-- SPDX-License-Identifier: Apache-2.0 -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>
-  <appender name="STDERR" class="ch.qos.logback.core.ConsoleAppender">
+  <appender name="STDERR" class="io.taffrail.broker.node.LogAppender">
     <target>System.err</target>
     <encoder class="io.taffrail.broker.node.JsonLogEncoder"/>
   </appender>
