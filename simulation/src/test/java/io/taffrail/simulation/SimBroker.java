@@ -175,6 +175,7 @@ public final class SimBroker extends SimNode {
                 process.executor("groups"),
                 process.slowExecutor("flush", SLOWEST_FSYNC),
                 process.executor("worker"),
+                process.executor("fetcher"),
                 process.executor("append"),
                 process.executor("reader"),
                 Runnable::run); // the only thread of the simulation must not wait for another

@@ -57,7 +57,7 @@ public final class ClientMemory {
      * @param disconnect closes the connection later, on its own thread
      */
     Share open(SocketAddress address, Executor loop, Runnable disconnect) {
-        Share share = new Share(address, new WorkerTurns(loop), disconnect);
+        Share share = new Share(address, loop, disconnect);
         shares.add(share);
         return share;
     }
@@ -91,19 +91,25 @@ public final class ClientMemory {
     public final class Share {
         private final SocketAddress address;
         private final WorkerTurns turns;
+        private final WorkerTurns tailTurns;
         private final Runnable disconnect;
         private volatile boolean evicted;
         private long bytes; // guarded by this
         private boolean counts = true; // guarded by this
 
-        private Share(SocketAddress address, WorkerTurns turns, Runnable disconnect) {
-            this.turns = turns;
+        private Share(SocketAddress address, Executor loop, Runnable disconnect) {
+            this.turns = new WorkerTurns(loop);
+            this.tailTurns = new WorkerTurns(loop);
             this.address = address;
             this.disconnect = disconnect;
         }
 
         private synchronized long bytes() {
             return bytes;
+        }
+
+        private boolean isScarce() {
+            return totalBytes.get() > memoryBytes / 8;
         }
 
         void add(long change) {
@@ -149,6 +155,20 @@ public final class ClientMemory {
         /** Returns an executor for tasks that create responses. See {@link WorkerTurns}. */
         public Executor inTurns(Executor workers) {
             return share == null ? workers : task -> share.turns.execute(workers, task);
+        }
+
+        /**
+         * Returns an executor like {@link #inTurns} whose short tasks do not wait for the others.
+         */
+        public Executor inTailTurns(Executor workers) {
+            return share == null ? workers : task -> share.tailTurns.execute(workers, task);
+        }
+
+        /**
+         * Returns whether all connections occupy so much that streams should not read far ahead.
+         */
+        public boolean isScarce() {
+            return share != null && share.isScarce();
         }
 
         public void set(long nowBytes) {

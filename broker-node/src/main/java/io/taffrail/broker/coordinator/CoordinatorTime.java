@@ -26,6 +26,13 @@ final class CoordinatorTime {
         this.lastNanos = clock.nanoTime();
     }
 
+    /** Returns a time that begins with this one, and stands still independently of it. */
+    CoordinatorTime fork() {
+        CoordinatorTime fork = new CoordinatorTime(clock, wallClock);
+        fork.elapsedNanos = ms() * 1_000_000;
+        return fork;
+    }
+
     Moment now() {
         return new Moment(ms(), clock.wallMs(), wallClock.nowMs());
     }

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Coordinator of the groups of one partition of {@code __groups}, in one leader epoch. Lets {@link
  * CoordinatorRules} decide about events, appends the records, and sends messages and answers once
- * these are committed (G6). The next decision does not wait for that.
+ * these are committed (G6). The next decision waits only for the write.
  *
  * <p>Its state belongs to the coordinators' thread. Methods may be called from any thread, unless
  * their comments say otherwise.
@@ -59,11 +59,12 @@ final class GroupCoordinator {
     /** Number of waiting events above which no more members and calls are accepted. */
     private static final int MAX_WAITING = 20_000;
 
-    /** Time limit of appends, which has no effect, because the outbox has its own. */
+    /** Time for a write, after which the coordinator starts again. */
     private static final Duration APPEND_TIMEOUT = Duration.ofMinutes(1);
 
     private final PartitionLeader leader;
     private final CoordinatorEnvironment environment;
+    private final CoordinatorTime time;
     private final AtomicLong lastStream = new AtomicLong();
     private final AtomicBoolean progressQueued = new AtomicBoolean();
 
@@ -75,6 +76,7 @@ final class GroupCoordinator {
     private CoordinatorState state;
     private long endOffset;
     private boolean turnQueued;
+    private boolean writing; // the records of a decision, on another thread
     private boolean refused;
     private Optional<LogFailure> ended = Optional.empty();
 
@@ -96,6 +98,7 @@ final class GroupCoordinator {
         this.state = state;
         this.endOffset = endOffset;
         this.environment = environment;
+        this.time = environment.time().fork();
     }
 
     /** Begins to follow the high watermark. Called once, on the coordinators' thread. */
@@ -131,11 +134,7 @@ final class GroupCoordinator {
             return;
         }
         CoordinatorState now = state;
-        outbox.add(
-                endOffset,
-                environment.time().ms(),
-                () -> complete(answer, () -> view.apply(now)),
-                fail);
+        outbox.add(endOffset, time.ms(), () -> complete(answer, () -> view.apply(now)), fail);
         sendCommitted();
     }
 
@@ -258,8 +257,11 @@ final class GroupCoordinator {
      * tries again what the log refused.
      */
     void tick() {
+        if (writing) {
+            return; // time stands still, because members get no heartbeats meanwhile (G13)
+        }
         refused = false;
-        long nowMs = environment.time().ms();
+        long nowMs = time.ms();
         outbox.expire(nowMs);
         if (!waiting.isEmpty() || !state.rosters().isEmpty() || nowMs >= state.cleanUpMs()) {
             add(new Event.Tick());
@@ -268,8 +270,13 @@ final class GroupCoordinator {
 
     private void turn() {
         turnQueued = false;
+        decideAfter(() -> {});
+    }
+
+    private void decideAfter(Runnable first) {
         try {
-            while (!waiting.isEmpty() && !refused && ended.isEmpty()) {
+            first.run();
+            while (!waiting.isEmpty() && !writing && !refused && ended.isEmpty()) {
                 decide(Math.min(waiting.size(), MAX_EVENTS));
             }
         } catch (RuntimeException e) {
@@ -287,7 +294,7 @@ final class GroupCoordinator {
     /** Decides about the first {@code count} events that wait. */
     private void decide(int count) {
         List<Task> tasks = waiting.stream().limit(count).toList();
-        Moment now = environment.time().now();
+        Moment now = time.now();
         Decision decision =
                 environment
                         .rules()
@@ -303,7 +310,23 @@ final class GroupCoordinator {
         }
         tasks.forEach(task -> waiting.remove());
         decision.heartbeats().forEach(this::heartbeat);
-        Optional<LogFailure> refusal = append(batches);
+        if (batches.isEmpty()) {
+            accept(tasks, decision, now);
+            return;
+        }
+        writing = true;
+        CompletableFuture<AppendTicket> ticket =
+                leader.submit(
+                        batches, OptionalLong.of(endOffset), Acks.ALL, APPEND_TIMEOUT, () -> true);
+        Runnable onWritten = () -> onWritten(tasks, decision, now, ticket.join());
+        var unused =
+                ticket.whenCompleteAsync(
+                        (none, thrown) -> decideAfter(onWritten), environment::run);
+    }
+
+    private void onWritten(List<Task> tasks, Decision decision, Moment now, AppendTicket ticket) {
+        writing = false;
+        Optional<LogFailure> refusal = ended.or(() -> appended(ticket));
         if (refusal.isPresent()) {
             refuse(tasks, refusal.get());
         } else {
@@ -315,17 +338,14 @@ final class GroupCoordinator {
         Optional.ofNullable(streams.get(stream)).ifPresent(MemberStream::heartbeat);
     }
 
-    /** Appends the records of a decision. Returns why the log refuses them, if it does. */
-    private Optional<LogFailure> append(List<ProducedBatch> batches) {
-        if (batches.isEmpty()) {
-            return Optional.empty();
-        }
-        AppendTicket ticket =
-                leader.append(batches, OptionalLong.of(endOffset), Acks.ALL, APPEND_TIMEOUT);
+    /** Notes the new end of the log. Returns why it has refused the records, if it has. */
+    private Optional<LogFailure> appended(AppendTicket ticket) {
         if (ticket instanceof AppendTicket.Refused refusal) {
-            if (refusal.batch() > 0 || refusal.failure().error() == LogError.OFFSET_MISMATCH) {
+            if (refusal.batch() > 0
+                    || refusal.failure().error() == LogError.OFFSET_MISMATCH
+                    || refusal.failure().error() == LogError.NOT_COMMITTED_IN_TIME) {
                 LOG.error(
-                        "the log {} differs from the state of its coordinator, which starts again:"
+                        "the log {} may differ from the state of its coordinator, which starts again:"
                                 + " {}",
                         leader.partition(),
                         refusal.failure().summary());

@@ -15,8 +15,8 @@ import java.time.Duration;
  *     stops reading the log for it
  * @param heldBytes maximum memory for all responses that wait for slow clients
  * @param idleInterval maximum time without a response in an open slot
- * @param tailAge time for which appended records are expected to be in memory, so that the event
- *     loop may read them
+ * @param tailAge time for which appended records are expected to be in memory, so that their reads
+ *     need not queue behind reads of the disk
  */
 public record FetchLimits(
         int maxSlotsPerStream,

@@ -181,7 +181,7 @@ final class LeaderFetchSlot implements FetchSlot {
         searching = true;
         parts.stream()
                 .runOn(
-                        environment().readers(),
+                        parts.pump().readers(leader.queues()),
                         () -> {
                             Start found = Start.find(leader, terms.start());
                             parts.stream().later(() -> searched(found));
@@ -217,7 +217,7 @@ final class LeaderFetchSlot implements FetchSlot {
 
     private boolean read() {
         boolean inMemory = reads.isInMemory();
-        if (!inMemory && !parts.pump().mayRead(this)) {
+        if (!parts.pump().mayRead(this, inMemory)) {
             return false;
         }
         Optional<ByteBudget.Charge> room = parts.pump().reserve(this, reads.wantedBytes());
@@ -227,12 +227,15 @@ final class LeaderFetchSlot implements FetchSlot {
         ByteBudget.Charge charge = room.get();
         readBeganNanos = nanoTime();
         ReadPlan plan = reads.plan(leader, nextOffset, charge.bytes());
-        if (inMemory) {
-            return take(reads.read(plan, charge), charge);
-        }
+
         reading = true;
         changedMeanwhile = false;
-        parts.pump().read(this, () -> new Finished(reads.read(plan, charge), charge));
+        parts.pump()
+                .read(
+                        this,
+                        inMemory,
+                        leader.queues(),
+                        () -> new Finished(reads.read(plan, charge), charge));
         return false;
     }
 

@@ -9,6 +9,7 @@ import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.Routing;
+import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.model.LogFailure;
@@ -23,8 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * ListOffsets call of a client or of this broker itself. Finds all leaders at the same time, and
- * forwards queries for partitions that this broker does not lead. Then answers the queries one
- * after the other on one reader, so that a call with many queries does not occupy all readers.
+ * forwards queries for partitions that this broker does not lead. Reads the logs for one query
+ * after the other, so that a call with many queries does not occupy all readers.
  */
 final class ListOffsetsCall {
     private static final Logger LOG = LoggerFactory.getLogger(ListOffsetsCall.class);
@@ -37,6 +38,9 @@ final class ListOffsetsCall {
      * Answers, in the order of the queries. Completed when known, or when this broker can answer.
      */
     private final List<CompletableFuture<Supplier<OffsetResult>>> answers = new ArrayList<>();
+
+    private CompletableFuture<?> lastRead =
+            CompletableFuture.completedFuture(null); // guarded by this
 
     /**
      * Creates a call.
@@ -95,7 +99,7 @@ final class ListOffsetsCall {
                                 if (where instanceof PartitionLookup.Elsewhere leader) {
                                     elsewhere.add(leader, asked, answer);
                                 } else if (where instanceof PartitionLookup.Here here) {
-                                    answer.complete(() -> lookup.answer(here.leader()));
+                                    answerHere(lookup, here.leader(), answer);
                                 } else {
                                     refuse(
                                             asked,
@@ -107,6 +111,24 @@ final class ListOffsetsCall {
             refuse(asked, e.failure(), answer);
             return answer;
         }
+    }
+
+    private synchronized void answerHere(
+            OffsetLookup lookup,
+            PartitionLeader leader,
+            CompletableFuture<Supplier<OffsetResult>> answer) {
+        if (!lookup.readsDisk()) {
+            answer.complete(() -> lookup.answer(leader));
+            return;
+        }
+        CompletableFuture<OffsetResult> read =
+                lastRead.thenApplyAsync(
+                        before ->
+                                isCancelled.getAsBoolean()
+                                        ? OffsetResult.getDefaultInstance()
+                                        : lookup.answer(leader),
+                        leader.queues().reads(environment.readers()));
+        lastRead = read.whenComplete((result, thrown) -> answer.complete(read::join));
     }
 
     private static void refuse(

@@ -49,14 +49,16 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
         return named(asked).setError(why).build();
     }
 
+    boolean readsDisk() {
+        return point instanceof StartPoint.AtTime || point instanceof StartPoint.AtOffset;
+    }
+
     /** Returns the answer of this broker if it leads the partition. May wait for the disk. */
     OffsetResult answer(PartitionLeader leader) {
         OffsetResult.Builder result =
                 named(asked).setTopicId(leader.partition().topicId().toString());
         Optional<LogFailure> failure =
-                point instanceof StartPoint.AtTime || point instanceof StartPoint.AtOffset
-                        ? findRecord(leader, result)
-                        : findEnd(leader, result);
+                readsDisk() ? findRecord(leader, result) : findEnd(leader, result);
         failure.ifPresent(why -> result.setError(StatusTranslator.toStatus(why)));
         return result.build();
     }

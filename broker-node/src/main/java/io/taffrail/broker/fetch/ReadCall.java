@@ -23,6 +23,7 @@ import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -49,6 +50,7 @@ final class ReadCall {
     private final StreamThread turns;
     private final ReadResponse.Builder response = ReadResponse.newBuilder();
 
+    private volatile Executor readers; // through the queue of the log, once it is found
     private PartitionLeader leader; // null until it is found
     private Subscription subscription = () -> {};
     private Future<?> waiting; // null if the call does not wait
@@ -71,9 +73,8 @@ final class ReadCall {
         this.observer = observer;
         this.trace = trace;
         this.beganNanos = services.environment().clock().nanoTime();
-        this.turns =
-                StreamThread.on(
-                        ClientMemory.OF_CALL.get().get().inTurns(services.environment().readers()));
+        this.readers = ClientMemory.OF_CALL.get().get().inTurns(services.environment().readers());
+        this.turns = StreamThread.on(task -> readers.execute(task));
     }
 
     /** Starts the call, on the thread that gRPC uses for it. */
@@ -83,10 +84,14 @@ final class ReadCall {
         observer.setOnCancelHandler(() -> turns.execute(this::closed));
         observer.setOnCloseHandler(() -> turns.execute(this::closed));
         var unused =
-                services.environment()
-                        .partitions()
-                        .find(bounds.query())
-                        .thenAccept(lookup -> later(() -> found(lookup)));
+                services.environment().partitions().find(bounds.query()).thenAccept(this::onLookup);
+    }
+
+    private void onLookup(PartitionLookup lookup) {
+        if (lookup instanceof PartitionLookup.Here here) {
+            readers = here.leader().queues().reads(readers);
+        }
+        later(() -> found(lookup));
     }
 
     /**

@@ -42,8 +42,8 @@ final class SlotReads {
     }
 
     /**
-     * Returns whether the event loop may run the read. This needs a client that was at the tail
-     * very recently, so that everything it reads is still in memory, and batches that are sent
+     * Returns whether the read only copies from the page cache. This needs a client that was at the
+     * tail very recently, so that everything it reads is still in memory, and batches that are sent
      * unchanged.
      */
     boolean isInMemory() {

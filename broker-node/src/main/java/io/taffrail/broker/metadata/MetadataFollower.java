@@ -284,6 +284,7 @@ public final class MetadataFollower implements AutoCloseable {
         applying = true;
         try {
             effect.complete();
+            cluster.publish(cluster.image(), false); // wakes requests that wait for a replica
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("cannot apply the rest of the metadata; trying again", e);
         } finally {

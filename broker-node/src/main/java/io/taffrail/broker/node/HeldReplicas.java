@@ -83,6 +83,7 @@ record HeldReplicas(
                                 setting.environment().rules(),
                                 config.replication().lag(),
                                 setting.clock(),
+                                setting.threads().appenders(),
                                 setting.threads().blocking(),
                                 faults,
                                 new ProposalSender(
@@ -122,6 +123,7 @@ record HeldReplicas(
                                 setting.brokerId(), links.cluster()::clusterId, brokerEpoch),
                         LeaderChannels.of(links.cluster(), links.peers()),
                         throttle,
+                        threads.fetchers(),
                         threads.appenders(),
                         threads.blocking(),
                         threads.timer(),

@@ -141,6 +141,7 @@ public final class Node implements AutoCloseable {
             registerMetrics(environment);
             api = startApi(listen, acceptedConnections(environment));
             started.add(api);
+            controller.ifPresent(each -> api.whileStalled(each::onServerStalled));
             http =
                     HttpEndpoints.start(
                             config.listen().http(),
@@ -196,7 +197,7 @@ public final class Node implements AutoCloseable {
                                 .register(new GroupMetrics(each.groupFigures())));
         metrics.watch(this::isReady);
         if (broker.isEmpty()) {
-            metrics.watch(environment.files(), directory.path());
+            metrics.watch(environment.files(), directory.path(), threads.executors().upkeep());
         }
     }
 

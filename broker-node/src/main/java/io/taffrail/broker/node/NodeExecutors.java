@@ -6,18 +6,18 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * Executors of a node. Each kind of work has its own, so that tasks that wait for the disk delay no
- * others.
+ * others. Those that use the disk get more threads while some hang ({@link HungThreads}).
  *
  * @param timer short tasks at a given time; they never block
  * @param session one thread, only for the session with the controller
- * @param metadata one thread that applies the metadata; it may block
+ * @param metadata one thread that applies the metadata
  * @param upkeep retention, compaction, scrubbing
- * @param notes one thread that stores the high watermarks every second, however long the upkeep
- *     takes
+ * @param notes stores the high watermarks every second, however long the upkeep takes
  * @param groups one thread, only for the coordinators of consumer groups
  * @param flushers rounds of fsync, which wait for the disk, for many logs at a time
  * @param workers tasks that need much CPU: large and compressed batches
- * @param appenders checks of entries from leaders, and their appends to followers' logs
+ * @param fetchers streams from leaders; they never block
+ * @param appenders appends of leaders and followers, and reads of what was just appended
  * @param readers reads of data that is not in memory, and decoding for consumers
  * @param blocking other tasks that wait for the disk: opening and closing logs, deleting records
  */
@@ -30,6 +30,7 @@ public record NodeExecutors(
         ScheduledExecutorService groups,
         Executor flushers,
         Executor workers,
+        Executor fetchers,
         Executor appenders,
         Executor readers,
         Executor blocking) {}

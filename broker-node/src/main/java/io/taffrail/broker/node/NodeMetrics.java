@@ -23,7 +23,9 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -175,10 +177,20 @@ public final class NodeMetrics
     }
 
     /**
-     * Registers the metrics of the disk of a node that is no broker. They are read at each scrape.
+     * Registers the metrics of the disk of a node that is no broker. They are read once a second,
+     * because scrapes that wait for the disk would take the threads of the health checks.
      */
-    void watch(FileSystem files, Path directory) {
-        space(() -> read(files::totalBytes, directory), () -> read(files::usableBytes, directory));
+    void watch(FileSystem files, Path directory, ScheduledExecutorService upkeep) {
+        AtomicReference<Double> size = new AtomicReference<>();
+        AtomicReference<Double> free = new AtomicReference<>();
+        Runnable look =
+                () -> {
+                    size.set(read(files::totalBytes, directory));
+                    free.set(read(files::usableBytes, directory));
+                };
+        look.run();
+        var unused = upkeep.scheduleWithFixedDelay(look, 1, 1, TimeUnit.SECONDS);
+        space(size::get, free::get);
     }
 
     private void space(Supplier<Number> size, Supplier<Number> free) {

@@ -2,7 +2,9 @@
 package io.taffrail.broker.node;
 
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
@@ -27,34 +29,73 @@ final class NodeThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
     private static final int CPUS = Runtime.getRuntime().availableProcessors();
 
+    /** Time between looks for hung threads in pools that requests wait for. */
+    private static final Duration LOOK = Duration.ofMillis(200);
+
+    /** The same for maintenance, which often waits for a sound disk. */
+    private static final Duration UPKEEP_LOOK = Duration.ofSeconds(1);
+
     private final ScheduledExecutorService timer = scheduled("timer");
     private final ScheduledExecutorService session = scheduled("session");
     private final ScheduledExecutorService metadata = scheduled("metadata-feed");
-    private final ScheduledExecutorService upkeep = scheduled("upkeep");
-    private final ScheduledExecutorService notes = scheduled("notes");
+    private final ScheduledExecutorService upkeep = maintenance("upkeep");
+    private final ScheduledExecutorService notes = maintenance("notes");
     private final ScheduledExecutorService groups = scheduled("groups");
-    private final ExecutorService flushers = pool("flush", 16);
+    private final ExecutorService flushers = diskPool("flush", 16);
     private final ExecutorService workers = pool("worker", Math.max(2, CPUS));
-    private final ExecutorService appenders = pool("append", Math.max(2, CPUS));
-    private final ExecutorService readers = pool("reader", Math.max(4, 2 * CPUS));
-    private final ExecutorService blocking = pool("blocking", Math.max(4, 2 * CPUS));
+    private final ExecutorService fetchers = pool("fetcher", Math.max(2, CPUS));
+    private final ExecutorService appenders = diskPool("append", Math.max(2, CPUS));
+    private final ExecutorService readers = diskPool("reader", Math.max(4, 2 * CPUS));
+    private final ExecutorService blocking = diskPool("blocking", Math.max(4, 2 * CPUS));
 
     NodeExecutors executors() {
         return new NodeExecutors(
-                timer, session, metadata, upkeep, notes, groups, flushers, workers, appenders,
-                readers, blocking);
+                timer, session, metadata, upkeep, notes, groups, flushers, workers, fetchers,
+                appenders, readers, blocking);
     }
 
     private static ThreadFactory named(String name) {
         return new ThreadFactoryBuilder().setNameFormat(name + "-%d").setDaemon(true).build();
     }
 
+    /** Returns a scheduled executor with one thread, and more while it hangs. */
+    private ScheduledExecutorService maintenance(String name) {
+        HungThreads hung = new HungThreads(UPKEEP_LOOK);
+        return watched(scheduled(name, Optional.of(hung)), hung, UPKEEP_LOOK);
+    }
+
+    /** Returns a pool for tasks that use the disk. Threads that hang do not count. */
+    private ExecutorService diskPool(String name, int threads) {
+        HungThreads hung = new HungThreads(LOOK);
+        return watched(pool(name, threads, Optional.of(hung)), hung, LOOK);
+    }
+
+    private <T extends ThreadPoolExecutor> T watched(T pool, HungThreads hung, Duration interval) {
+        var unused =
+                timer.scheduleWithFixedDelay(
+                        () -> hung.replaceIn(pool),
+                        interval.toNanos(),
+                        interval.toNanos(),
+                        TimeUnit.NANOSECONDS);
+        return pool;
+    }
+
     private static ScheduledExecutorService scheduled(String name) {
+        return scheduled(name, Optional.empty());
+    }
+
+    private static ScheduledThreadPoolExecutor scheduled(String name, Optional<HungThreads> hung) {
         ScheduledThreadPoolExecutor executor =
                 new ScheduledThreadPoolExecutor(1, named(name)) {
                     @Override
+                    protected void beforeExecute(Thread thread, Runnable task) {
+                        hung.ifPresent(HungThreads::taskBegins);
+                    }
+
+                    @Override
                     protected void afterExecute(Runnable task, Throwable thrown) {
                         super.afterExecute(task, thrown);
+                        hung.ifPresent(HungThreads::taskEnded);
                         sayWhatFailed(task);
                     }
 
@@ -114,6 +155,10 @@ final class NodeThreads implements AutoCloseable {
 
     /** Returns a pool that grows to {@code threads} threads, and shrinks when it is idle. */
     private static ExecutorService pool(String name, int threads) {
+        return pool(name, threads, Optional.empty());
+    }
+
+    private static ThreadPoolExecutor pool(String name, int threads, Optional<HungThreads> hung) {
         ThreadPoolExecutor executor =
                 new ThreadPoolExecutor(
                         threads,
@@ -121,7 +166,17 @@ final class NodeThreads implements AutoCloseable {
                         10,
                         TimeUnit.SECONDS,
                         new LinkedBlockingQueue<>(),
-                        named(name));
+                        named(name)) {
+                    @Override
+                    protected void beforeExecute(Thread thread, Runnable task) {
+                        hung.ifPresent(HungThreads::taskBegins);
+                    }
+
+                    @Override
+                    protected void afterExecute(Runnable task, Throwable thrown) {
+                        hung.ifPresent(HungThreads::taskEnded);
+                    }
+                };
         executor.allowCoreThreadTimeOut(true);
         return executor;
     }
@@ -131,8 +186,8 @@ final class NodeThreads implements AutoCloseable {
     public void close() {
         List<ExecutorService> all =
                 List.of(
-                        session, metadata, upkeep, notes, groups, workers, appenders, readers,
-                        blocking, flushers, timer);
+                        session, metadata, upkeep, notes, groups, workers, fetchers, appenders,
+                        readers, blocking, flushers, timer);
         all.forEach(ExecutorService::shutdown);
         for (ExecutorService executor : all) {
             try {

@@ -125,8 +125,17 @@ final class AppendCall {
 
     private CompletableFuture<ShareOutcome> append(
             PartitionLeader leader, List<ProducedBatch> batches) {
-        AppendTicket ticket =
-                leader.append(batches, terms.expectedBaseOffset(), terms.acks(), timeLeft());
+        return leader.submit(
+                        batches,
+                        terms.expectedBaseOffset(),
+                        terms.acks(),
+                        timeLeft(),
+                        () -> !answer.isCancelled())
+                .thenCompose(ticket -> onAppended(leader, batches, ticket));
+    }
+
+    private CompletableFuture<ShareOutcome> onAppended(
+            PartitionLeader leader, List<ProducedBatch> batches, AppendTicket ticket) {
         services.traces().appended(trace, receivedNanos, leader.partition(), ticket);
         if (ticket instanceof AppendTicket.Refused refused) {
             return failed(locate(refused.failure()));

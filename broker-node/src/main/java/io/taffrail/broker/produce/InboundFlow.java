@@ -7,6 +7,9 @@ package io.taffrail.broker.produce;
  * delays no other slot. On the stream's thread.
  */
 final class InboundFlow {
+    /** Limit while memory is scarce, so that a slow disk slows clients and does not evict them. */
+    private static final int SCARCE_BYTES = 256 << 10;
+
     private final int maxWaitingBytes;
     private long waitingBytes;
     private boolean stopped;
@@ -30,8 +33,10 @@ final class InboundFlow {
         stopped = true;
     }
 
-    boolean acceptsMore() {
-        return !stopped && waitingBytes < maxWaitingBytes;
+    boolean acceptsMore(boolean memoryIsScarce) {
+        return !stopped
+                && waitingBytes < maxWaitingBytes
+                && (!memoryIsScarce || waitingBytes < SCARCE_BYTES);
     }
 
     long waitingBytes() {

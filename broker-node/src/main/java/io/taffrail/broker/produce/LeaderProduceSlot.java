@@ -11,7 +11,6 @@ import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.logstore.AppendResult;
-import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.CodecUnavailableException;
@@ -21,31 +20,35 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.BooleanSupplier;
 
 /**
  * Slot for a partition that this broker leads. Appends requests and answers them, both in the order
  * of arrival. A request waits, is appended, waits for its acks, and is answered.
  *
  * <p>The first failure ends the slot: nothing is appended after it (P23), requests before it are
- * answered, and then the slot closes. All methods belong to the stream's thread. Only the append of
- * a large request runs on a worker, one at a time.
+ * answered, and then the slot closes. All methods belong to the stream's thread. Only the check of
+ * a large request runs on a worker, one at a time. Checked requests queue at the log, which writes
+ * them on another thread.
  */
 final class LeaderProduceSlot implements ProduceSlot {
-    /** Result for a request after a failed one. It is never read. */
-    private static final AppendTicket NOT_TRIED =
-            new AppendTicket.Refused(
-                    LogFailure.of(LogError.OVERLOADED, "an earlier request has failed"), 0);
+
+    /** Index in the refusal of a request that did not reach the log. */
+    private static final int NO_BATCH = -1;
 
     private final int number;
     private final SlotTerms terms;
     private final ProduceParts parts;
     private final Owner owner;
     private final Queue<WriteRequest> waiting = new ArrayDeque<>();
+    private final Queue<Unwritten> unwritten = new ArrayDeque<>();
     private final Queue<Unanswered> unanswered = new ArrayDeque<>();
     private State state = new Opening();
-    private boolean appending; // on a worker
+    private CompletableFuture<AppendTicket> lastSubmitted = new CompletableFuture<>();
+    private boolean checking; // on a worker
+    private boolean refused; // by the log, so later requests get no answer
     private boolean finishingWrites; // waiting requests are not appended here
-    private volatile boolean failed; // read by the worker, which then appends nothing
+    private volatile boolean failed; // read by other threads, which then append nothing
     private Optional<Status> ending = Optional.empty();
     private long lastSentNanos;
 
@@ -62,6 +65,9 @@ final class LeaderProduceSlot implements ProduceSlot {
     private record Open(PartitionLeader leader, Subscription subscription) implements State {}
 
     private record Closed() implements State {}
+
+    /** Request that waits at the log. */
+    private record Unwritten(WriteRequest request, CompletableFuture<AppendTicket> ticket) {}
 
     /** Request that is in the log. */
     private record Unanswered(
@@ -142,6 +148,7 @@ final class LeaderProduceSlot implements ProduceSlot {
         }
         Optional<LogFailure> ended = open.leader().ended();
         if (ended.isPresent()) {
+            takeWritten(open.leader());
             settle(); // answer requests that were acknowledged before the end
             fail(ended.get());
         } else if (mustAnnounce(open.leader())) {
@@ -167,7 +174,7 @@ final class LeaderProduceSlot implements ProduceSlot {
     }
 
     private int inFlight() {
-        return waiting.size() + (appending ? 1 : 0) + unanswered.size();
+        return waiting.size() + (checking ? 1 : 0) + unwritten.size() + unanswered.size();
     }
 
     @Override
@@ -186,56 +193,103 @@ final class LeaderProduceSlot implements ProduceSlot {
         while (mayAppend() && state instanceof Open open) {
             WriteRequest request = waiting.remove();
             if (request.isLarge(parts.services().limits().largeRequestBytes())) {
-                appending = true;
-                appendOnWorker(open.leader(), request);
+                checking = true;
+                submitOnWorker(open.leader(), request);
             } else {
-                onAppended(request, append(open.leader(), request));
+                onSubmitted(open.leader(), request, submit(open.leader(), request, wanted()));
             }
         }
         settle();
     }
 
     private boolean mayAppend() {
-        return !appending && !finishingWrites && !waiting.isEmpty();
+        return !checking && !finishingWrites && !waiting.isEmpty();
     }
 
-    private void appendOnWorker(PartitionLeader leader, WriteRequest request) {
-        CompletableFuture<AppendTicket> ticket;
+    /** Returns the condition for writing the next request: none before it has failed (P23). */
+    private BooleanSupplier wanted() {
+        CompletableFuture<AppendTicket> before = lastSubmitted;
+        return () -> !failed && !hasFailed(before);
+    }
+
+    private static boolean hasFailed(CompletableFuture<AppendTicket> ticket) {
+        return ticket.isDone()
+                && (ticket.isCompletedExceptionally()
+                        || ticket.join() instanceof AppendTicket.Refused);
+    }
+
+    private void submitOnWorker(PartitionLeader leader, WriteRequest request) {
+        BooleanSupplier wanted = wanted();
+        CompletableFuture<Unwritten> submitted;
         try {
-            ticket =
+            submitted =
                     CompletableFuture.supplyAsync(
-                            () -> failed ? NOT_TRIED : append(leader, request),
+                            () -> new Unwritten(request, submit(leader, request, wanted)),
                             parts.services().worker());
         } catch (RejectedExecutionException e) {
-            ticket =
+            submitted =
                     CompletableFuture.completedFuture(
-                            new AppendTicket.Refused(StreamFailure.noWorker(), 0));
+                            new Unwritten(request, refusal(StreamFailure.noWorker())));
         }
         parts.whenDone(
-                ticket,
-                appended -> {
-                    appending = false;
-                    onAppended(request, appended);
+                submitted,
+                checked -> {
+                    checking = false;
+                    onSubmitted(leader, request, checked.ticket());
                     advance();
                 });
     }
 
-    private AppendTicket append(PartitionLeader leader, WriteRequest request) {
-        AppendTicket ticket;
+    private CompletableFuture<AppendTicket> submit(
+            PartitionLeader leader, WriteRequest request, BooleanSupplier wanted) {
         try {
-            ticket =
-                    leader.append(
-                            request.batches(
-                                    terms,
-                                    leader.config().maxMessageBytes(),
-                                    parts.services().clock().wallMs()),
-                            request.expectedBaseOffset(),
-                            terms.acks(),
-                            terms.timeout());
+            return leader.submit(
+                    request.batches(
+                            terms,
+                            leader.config().maxMessageBytes(),
+                            parts.services().clock().wallMs()),
+                    request.expectedBaseOffset(),
+                    terms.acks(),
+                    terms.timeout(),
+                    wanted);
         } catch (RefusedException e) {
-            return new AppendTicket.Refused(e.failure(), 0);
+            return refusal(e.failure());
         } catch (CodecUnavailableException e) { // thrown before anything is written
-            return new AppendTicket.Refused(StreamFailure.of(e), 0);
+            return refusal(StreamFailure.of(e));
+        }
+    }
+
+    private static CompletableFuture<AppendTicket> refusal(LogFailure why) {
+        return CompletableFuture.completedFuture(new AppendTicket.Refused(why, NO_BATCH));
+    }
+
+    private void onSubmitted(
+            PartitionLeader leader, WriteRequest request, CompletableFuture<AppendTicket> ticket) {
+        lastSubmitted = ticket;
+        unwritten.add(new Unwritten(request, ticket));
+        if (ticket.isDone()) {
+            takeWritten(leader);
+        } else {
+            parts.whenDone(
+                    ticket,
+                    written -> {
+                        takeWritten(leader);
+                        settle();
+                    });
+        }
+    }
+
+    private void takeWritten(PartitionLeader leader) {
+        while (!unwritten.isEmpty() && unwritten.element().ticket().isDone()) {
+            Unwritten next = unwritten.remove();
+            onAppended(leader, next.request(), next.ticket().join());
+        }
+    }
+
+    private void onAppended(PartitionLeader leader, WriteRequest request, AppendTicket ticket) {
+        parts.flow().released(request.heapBytes());
+        if (failed || refused) {
+            return; // an earlier request failed meanwhile
         }
         parts.services()
                 .traces()
@@ -244,17 +298,6 @@ final class LeaderProduceSlot implements ProduceSlot {
                         request.receivedNanos(),
                         leader.partition(),
                         ticket);
-        return ticket instanceof AppendTicket.Refused refused
-                ? new AppendTicket.Refused(
-                        request.locate(refused.failure(), refused.batch()), refused.batch())
-                : ticket;
-    }
-
-    private void onAppended(WriteRequest request, AppendTicket ticket) {
-        parts.flow().released(request.heapBytes());
-        if (failed) {
-            return; // an earlier request failed meanwhile
-        }
         if (ticket instanceof AppendTicket.Accepted accepted) {
             unanswered.add(
                     new Unanswered(request.origin(), accepted.results(), accepted.acknowledged()));
@@ -263,7 +306,12 @@ final class LeaderProduceSlot implements ProduceSlot {
             }
         } else {
             discardWaiting();
-            LogFailure failure = ((AppendTicket.Refused) ticket).failure();
+            refused = true;
+            AppendTicket.Refused refusal = (AppendTicket.Refused) ticket;
+            LogFailure failure =
+                    refusal.batch() == NO_BATCH
+                            ? refusal.failure()
+                            : request.locate(refusal.failure(), refusal.batch());
             ending = Optional.of(StatusTranslator.toStatus(failure));
         }
     }
@@ -305,7 +353,7 @@ final class LeaderProduceSlot implements ProduceSlot {
         unanswered.clear();
         discardWaiting();
         ending = Optional.of(StatusTranslator.toStatus(failure));
-        if (!appending) { // otherwise, close when the worker has finished
+        if (inFlight() == 0) { // otherwise, close when the worker and the log have finished
             close(ending.get());
         }
     }
@@ -343,7 +391,7 @@ final class LeaderProduceSlot implements ProduceSlot {
 
     @Override
     public boolean writesAreAnswered() {
-        return !appending && unanswered.isEmpty();
+        return !checking && unwritten.isEmpty() && unanswered.isEmpty();
     }
 
     @Override

@@ -10,8 +10,8 @@ import java.time.Duration;
  * @param maxSlots maximum number of open slots in a stream
  * @param maxWaitingBytes maximum size of a stream's requests that are received but not yet in the
  *     log. At the limit, the broker stops reading the stream. One request may exceed it
- * @param largeRequestBytes size from which a worker appends a request. For a batch of 256 KiB, the
- *     change of threads would add a quarter to the CPU time. Workers also append all compressed
+ * @param largeRequestBytes size from which a worker checks a request. For a batch of 256 KiB, the
+ *     change of threads would add a quarter to the CPU time. Workers also check all compressed
  *     batches
  * @param idleInterval maximum time without a response in an open slot
  * @param producerIdTimeout maximum time that InitProducer waits for the active controller

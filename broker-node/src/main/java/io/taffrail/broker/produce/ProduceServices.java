@@ -14,7 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * Services of the broker that the calls of this package use.
  *
  * @param forwarding passes requests to other leaders
- * @param worker appends large and compressed requests, which would block an event loop for too long
+ * @param worker checks large and compressed requests, which would block an event loop for too long
  * @param timer runs short tasks for idle slots
  */
 public record ProduceServices(

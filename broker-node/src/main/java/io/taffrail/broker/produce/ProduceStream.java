@@ -131,7 +131,7 @@ final class ProduceStream
             writesFinished.complete(null);
         }
         // Stop reading from a client that does not read its answers. They would pile up here.
-        return flow.acceptsMore() && stream.isReady();
+        return flow.acceptsMore(stream.memory().isScarce()) && stream.isReady();
     }
 
     @Override

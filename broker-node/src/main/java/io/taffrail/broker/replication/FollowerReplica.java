@@ -20,6 +20,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,8 +28,8 @@ import org.slf4j.LoggerFactory;
  * Replica of this broker that follows a leader, in one leader epoch, until {@link #end}. {@link
  * FollowerState} decides, and this class changes the log accordingly.
  *
- * <p>Every change of the log holds the replica's lock, and so does {@link #end}. After {@code end}
- * returned, nothing of this epoch is appended or truncated.
+ * <p>Every change of the log holds the replica's lock and passes its fence. After {@link #end}
+ * returned, no append or truncation of this epoch begins. The metadata thread never takes the lock.
  */
 final class FollowerReplica implements ReplicationTarget {
     private static final Logger LOG = LoggerFactory.getLogger(FollowerReplica.class);
@@ -41,13 +42,14 @@ final class FollowerReplica implements ReplicationTarget {
     private final Runnable onCaughtUp;
     private final ReplicaListeners listeners = new ReplicaListeners();
 
+    private final RoleFence fence = new RoleFence();
     private final Object lock = new Object();
     private final FollowerState state; // guarded by lock
-    private boolean caughtUp; // guarded by lock
+    private volatile boolean caughtUp; // set under lock
     private boolean contradicted; // guarded by lock
     private OptionalLong badEntryOffset = OptionalLong.empty(); // guarded by lock
     private volatile PartitionEntry entry;
-    private volatile boolean over;
+
     private volatile long subscription = -1;
     private volatile long leaderHighWatermark = Long.MAX_VALUE;
     private volatile long tombstoneHorizon;
@@ -90,7 +92,7 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public boolean isOver() {
-        return over;
+        return fence.isClosed();
     }
 
     @Override
@@ -111,23 +113,34 @@ final class FollowerReplica implements ReplicationTarget {
     void onMetadataChanged(PartitionEntry changed) {
         entry = changed;
         listeners.tell();
-        if (isCaughtUp()) {
+        if (caughtUp) {
             onCaughtUp.run(); // withdraws a fault report that arrived late
         }
     }
 
-    private boolean isCaughtUp() {
-        synchronized (lock) {
-            return caughtUp;
-        }
+    /** Ends the epoch, without waiting for a change in progress. */
+    void end() {
+        fence.close();
+        listeners.tell();
     }
 
-    /** Ends the epoch: nothing of it is appended after this. */
-    void end() {
-        synchronized (lock) {
-            over = true;
+    /** Returns a future that completes when the epoch and its last change of the log have ended. */
+    CompletableFuture<Void> whenQuiet() {
+        return fence.whenQuiet();
+    }
+
+    /** Runs a change of the log under the lock. Returns empty if the epoch is over. */
+    private <T> Optional<T> change(Supplier<T> step) {
+        if (!fence.enter()) {
+            return Optional.empty();
         }
-        listeners.tell();
+        try {
+            synchronized (lock) {
+                return Optional.of(step.get());
+            }
+        } finally {
+            fence.exit();
+        }
     }
 
     // Opening
@@ -177,16 +190,18 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public Next diverged(long subscription, OptionalInt leadersEpoch, long endOffset) {
-        synchronized (lock) {
-            if (over || !state.isCurrent(subscription)) {
-                return Next.FOLLOW;
-            }
-            Optional<OffsetAndEpoch> own =
-                    leadersEpoch.isPresent()
-                            ? log.endOfEpoch(leadersEpoch.getAsInt())
-                            : Optional.empty();
-            return cut(state.cutOffset(endOffset, own, log.logStartOffset()));
+        return change(() -> truncate(subscription, leadersEpoch, endOffset)).orElse(Next.FOLLOW);
+    }
+
+    private Next truncate(long subscription, OptionalInt leadersEpoch, long endOffset) {
+        if (!state.isCurrent(subscription)) {
+            return Next.FOLLOW;
         }
+        Optional<OffsetAndEpoch> own =
+                leadersEpoch.isPresent()
+                        ? log.endOfEpoch(leadersEpoch.getAsInt())
+                        : Optional.empty();
+        return cut(state.cutOffset(endOffset, own, log.logStartOffset()));
     }
 
     private Next cut(long offset) {
@@ -252,36 +267,38 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public Next restart(long subscription, RestartPoint from) {
-        synchronized (lock) {
-            if (over || !state.isCurrent(subscription)) {
-                return Next.FOLLOW;
-            }
-            if (lacksCommittedRecords(from)) {
-                contradict(from.offset());
-                return pause();
-            }
-            if (!state.mayDrop(entry) && !keepsWhatCounts(from)) {
-                LOG.warn(
-                        "{}: this replica has to delete its log and copy the leader's. Waiting"
-                                + " until the controller has removed it from the ISR and the ELR",
-                        partition());
-                return pause();
-            }
-            try {
-                log.restartAt(from);
-                LOG.info(
-                        "{}: deleted the log to copy the leader's from offset {}",
-                        partition(),
-                        from.offset());
-                return Next.OPEN;
-            } catch (IOException | IllegalArgumentException e) {
-                LOG.warn(
-                        "{}: could not delete the log and begin again at offset {}",
-                        partition(),
-                        from.offset(),
-                        e);
-                return pause();
-            }
+        return change(() -> beginAgain(subscription, from)).orElse(Next.FOLLOW);
+    }
+
+    private Next beginAgain(long subscription, RestartPoint from) {
+        if (!state.isCurrent(subscription)) {
+            return Next.FOLLOW;
+        }
+        if (lacksCommittedRecords(from)) {
+            contradict(from.offset());
+            return pause();
+        }
+        if (!state.mayDrop(entry) && !keepsWhatCounts(from)) {
+            LOG.warn(
+                    "{}: this replica has to delete its log and copy the leader's. Waiting"
+                            + " until the controller has removed it from the ISR and the ELR",
+                    partition());
+            return pause();
+        }
+        try {
+            log.restartAt(from);
+            LOG.info(
+                    "{}: deleted the log to copy the leader's from offset {}",
+                    partition(),
+                    from.offset());
+            return Next.OPEN;
+        } catch (IOException | IllegalArgumentException e) {
+            LOG.warn(
+                    "{}: could not delete the log and begin again at offset {}",
+                    partition(),
+                    from.offset(),
+                    e);
+            return pause();
         }
     }
 
@@ -319,25 +336,25 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public Next append(Run run, ByteBuffer entries) {
-        long end;
-        synchronized (lock) {
-            badEntryOffset = OptionalLong.empty();
-            if (over || !state.takesRun(run.subscription(), run.leaderEpoch())) {
-                return Next.FOLLOW;
-            }
-            FollowerAppendResult result;
-            try {
-                result = log.appendAsFollower(entries, run.fromOffset(), run.epochBefore());
-            } catch (IOException e) {
-                LOG.debug("{}: could not append entries", partition(), e);
-                return pause();
-            }
-            if (!(result instanceof FollowerAppendResult.Appended appended)) {
-                return refused(run, result);
-            }
-            end = appended.logEndOffset();
+        return change(() -> write(run, entries)).orElse(Next.FOLLOW);
+    }
+
+    private Next write(Run run, ByteBuffer entries) {
+        badEntryOffset = OptionalLong.empty();
+        if (!state.takesRun(run.subscription(), run.leaderEpoch())) {
+            return Next.FOLLOW;
         }
-        makeDurable(end);
+        FollowerAppendResult result;
+        try {
+            result = log.appendAsFollower(entries, run.fromOffset(), run.epochBefore());
+        } catch (IOException e) {
+            LOG.debug("{}: could not append entries", partition(), e);
+            return pause();
+        }
+        if (!(result instanceof FollowerAppendResult.Appended appended)) {
+            return refused(run, result);
+        }
+        makeDurable(appended.logEndOffset());
         return Next.FOLLOW;
     }
 
@@ -392,25 +409,30 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public void marks(long subscription, ReplicaMarks marks) {
-        boolean firstTime;
-        synchronized (lock) {
-            if (over || !state.isCurrent(subscription) || !state.isFollowing()) {
-                return;
-            }
-            marks.highWatermark().ifPresent(this::highWatermark);
-            tombstoneHorizon = marks.tombstoneHorizon();
-            advanceLogStart(marks.logStartOffset());
-            // A new leader below the min ISR knows no high watermark until this replica has joined
-            // the ISR. Then this replica counts as caught up, and the leader checks whether it may
-            // join (I8).
-            boolean hasAll = log.durableEndOffset() >= marks.highWatermark().orElse(0);
-            firstTime = hasAll && !caughtUp;
-            caughtUp |= hasAll;
-        }
+        boolean firstTime = change(() -> takeMarks(subscription, marks)).orElse(false);
         listeners.tell();
         if (firstTime) {
             onCaughtUp.run();
         }
+    }
+
+    /** Returns whether the marks show for the first time that this replica has caught up. */
+    private boolean takeMarks(long subscription, ReplicaMarks marks) {
+        if (!state.isCurrent(subscription) || !state.isFollowing()) {
+            return false;
+        }
+        marks.highWatermark().ifPresent(this::highWatermark);
+        tombstoneHorizon = marks.tombstoneHorizon();
+        advanceLogStart(marks.logStartOffset());
+        // A new leader below the min ISR knows no high watermark until this replica has joined
+        // the ISR. Then this replica counts as caught up, and the leader checks whether it may
+        // join (I8).
+        boolean hasAll = log.durableEndOffset() >= marks.highWatermark().orElse(0);
+        if (caughtUp || !hasAll) {
+            return false;
+        }
+        caughtUp = true;
+        return true;
     }
 
     private void highWatermark(long offset) {

@@ -3,18 +3,17 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Leader epoch of this broker for a partition, and whether it still lasts. Appends share a lock,
- * which {@link #end} takes exclusively. After {@code end} returned, nothing is appended under this
- * epoch (P1). Thread-safe.
+ * Leader epoch of this broker for a partition, and whether it still lasts. After {@link #end}
+ * returned, no append begins under this epoch (P1). Thread-safe.
  */
 final class LeaderEpoch {
     private final int number;
-    private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
-    private volatile LogFailure ended; // null while it lasts; set under the write lock
+    private final RoleFence fence = new RoleFence();
+    private final AtomicReference<LogFailure> ended =
+            new AtomicReference<>(); // null while it lasts
 
     LeaderEpoch(int number) {
         this.number = number;
@@ -26,31 +25,26 @@ final class LeaderEpoch {
 
     /** Returns why the epoch is over, or empty while it lasts. */
     Optional<LogFailure> ended() {
-        return Optional.ofNullable(ended);
+        return Optional.ofNullable(ended.get());
     }
 
-    /** Returns the lock that appends hold. The epoch cannot end while it is held. */
-    Lock shared() {
-        return lock.readLock();
+    /** Returns the fence that appends must pass. */
+    RoleFence fence() {
+        return fence;
     }
 
     /**
-     * Ends the epoch, after the appends in progress.
+     * Ends the epoch, without waiting for an append in progress.
      *
      * @param last action that must be complete before a new epoch can begin
      * @return false if the epoch had ended before
      */
     boolean end(LogFailure why, Runnable last) {
-        lock.writeLock().lock();
-        try {
-            if (ended != null) {
-                return false;
-            }
-            ended = why;
-            last.run();
-            return true;
-        } finally {
-            lock.writeLock().unlock();
+        if (!ended.compareAndSet(null, why)) {
+            return false;
         }
+        last.run();
+        fence.close();
+        return true;
     }
 }

@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.FollowerAck;
 import io.taffrail.broker.partition.FollowerOpen;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -25,6 +26,7 @@ final class LeaderFollowers implements ReplicationSource {
     private final PartitionLog log;
     private final LeaderEpoch epoch;
     private final LeaderProgress progress;
+    private final LogQueues queues;
     private final Executor blocking;
     private final Runnable onAcknowledged;
     private final ReplicaListeners listeners = new ReplicaListeners();
@@ -37,11 +39,13 @@ final class LeaderFollowers implements ReplicationSource {
             PartitionLog log,
             LeaderEpoch epoch,
             LeaderProgress progress,
+            LogQueues queues,
             Executor blocking,
             Runnable onAcknowledged) {
         this.log = log;
         this.epoch = epoch;
         this.progress = progress;
+        this.queues = queues;
         this.blocking = blocking;
         this.onAcknowledged = onAcknowledged;
     }
@@ -54,6 +58,11 @@ final class LeaderFollowers implements ReplicationSource {
     @Override
     public int leaderEpoch() {
         return epoch.number();
+    }
+
+    @Override
+    public LogQueues queues() {
+        return queues;
     }
 
     @Override
@@ -152,13 +161,14 @@ final class LeaderFollowers implements ReplicationSource {
      * Verifies the leader's own copy of an entry, because a follower received a damaged one (P19).
      */
     void verify(long offset) {
-        blocking.execute(
-                () -> {
-                    try {
-                        log.scrub(offset, VERIFIED_BYTES);
-                    } catch (IOException e) {
-                        LOG.warn("{}: could not verify the log", partition(), e);
-                    }
-                });
+        queues.reads(blocking)
+                .execute(
+                        () -> {
+                            try {
+                                log.scrub(offset, VERIFIED_BYTES);
+                            } catch (IOException e) {
+                                LOG.warn("{}: could not verify the log", partition(), e);
+                            }
+                        });
     }
 }

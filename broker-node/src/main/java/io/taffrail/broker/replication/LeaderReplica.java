@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.ClusterMembers;
 import io.taffrail.broker.partition.LeaderState;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
@@ -24,6 +25,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
@@ -39,6 +41,7 @@ final class LeaderReplica implements PartitionLeader {
     private final PartitionLog log;
     private final Clock clock;
     private final LeaderEpoch epoch;
+    private final LogQueues queues;
     private final LeaderProgress progress;
     private final PendingAppends appends;
     private final LogStartMoves logStarts;
@@ -63,15 +66,16 @@ final class LeaderReplica implements PartitionLeader {
         this.clock = environment.clock();
         this.partitionCount = partitionCount;
         epoch = new LeaderEpoch(partition.leaderEpoch());
+        queues = new LogQueues(environment.appenders());
         progress =
                 new LeaderProgress(
                         environment, log, partition, members, this::onCommitted, this::wake);
         logStarts = new LogStartMoves(environment, log, epoch, progress, this::tellAll);
         followers =
                 new LeaderFollowers(
-                        log, epoch, progress, environment.blocking(), logStarts::review);
+                        log, epoch, progress, queues, environment.blocking(), logStarts::review);
         contradictions = new ContradictionWatch(environment, log, epoch, progress);
-        appends = new PendingAppends(log, epoch, progress, clock, followers::tell);
+        appends = new PendingAppends(log, epoch, progress, clock, queues.writes(), followers::tell);
         appends.onDurable(log.durableEndOffset());
     }
 
@@ -131,13 +135,19 @@ final class LeaderReplica implements PartitionLeader {
     }
 
     @Override
-    public AppendTicket append(
+    public LogQueues queues() {
+        return queues;
+    }
+
+    @Override
+    public CompletableFuture<AppendTicket> submit(
             List<ProducedBatch> batches,
             OptionalLong expectedBaseOffset,
             Acks acks,
-            Duration timeout) {
+            Duration timeout,
+            BooleanSupplier wanted) {
         try {
-            return appends.append(batches, expectedBaseOffset, acks, timeout);
+            return appends.submit(batches, expectedBaseOffset, acks, timeout, wanted);
         } finally {
             wake();
         }
@@ -245,7 +255,12 @@ final class LeaderReplica implements PartitionLeader {
         logStarts.expire(now);
     }
 
-    /** Ends the epoch. Nothing is appended after this, and all waiting requests fail (P15). */
+    /** Returns a future that completes when the epoch and its last write have ended. */
+    CompletableFuture<Void> whenQuiet() {
+        return epoch.fence().whenQuiet();
+    }
+
+    /** Ends the epoch. No append begins after this, and all waiting requests fail (P15). */
     void end(LogFailure why) {
         if (epoch.end(why, progress::end)) {
             appends.end(why);

@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Replica on this broker: its log, and its present role as leader or follower, if it has one. The
@@ -32,6 +33,7 @@ final class LocalReplica implements LogListener {
     private volatile ReplicaFault fault = ReplicaFault.NONE;
     private volatile boolean reported;
     private volatile boolean keepsFiles;
+    private volatile CompletableFuture<Void> quiet = CompletableFuture.completedFuture(null);
 
     LocalReplica(
             TopicPartition partition,
@@ -109,15 +111,22 @@ final class LocalReplica implements LogListener {
         follower = newFollower;
     }
 
-    /** Ends the role that this replica has, if it has one. */
+    /** Returns a future that completes when the role that ended last no longer changes the log. */
+    CompletableFuture<Void> whenQuiet() {
+        return quiet;
+    }
+
+    /** Ends the role that this replica has, if it has one. Does not wait for the disk. */
     void resign(LogFailure why) {
         LeaderReplica ending = leader;
         if (ending != null) {
+            quiet = ending.whenQuiet();
             leader = null;
             ending.end(why);
         }
         FollowerReplica following = follower;
         if (following != null) {
+            quiet = following.whenQuiet();
             follower = null;
             following.end();
         }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import static java.util.concurrent.CompletableFuture.runAsync;
-
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
@@ -11,16 +9,12 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
-import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opening of replicas' logs, in parallel, with reports of the faults that are found. Called on the
- * metadata thread, which waits.
+ * Opening of replicas' logs, with reports of the faults that are found. Safe for several threads,
+ * each with its own replica.
  */
 final class LogOpening {
     private static final Logger LOG = LoggerFactory.getLogger(LogOpening.class);
@@ -36,24 +30,10 @@ final class LogOpening {
     }
 
     /**
-     * Opens the logs of {@code replicas}. Returns the replicas for which no file descriptor was
-     * left: the caller has to try them again. Each of the others is open, or marked as failed.
+     * Opens the log of a replica, or marks it as failed. Blocks. Returns false if no file
+     * descriptor was left, so that the caller has to try again.
      */
-    List<LocalReplica> open(List<LocalReplica> replicas, MetadataImage image) {
-        Queue<LocalReplica> refused = new ConcurrentLinkedQueue<>();
-        CompletableFuture<?>[] openings =
-                replicas.stream()
-                        .map(
-                                each ->
-                                        runAsync(
-                                                () -> open(each, image, refused),
-                                                environment.blocking()))
-                        .toArray(CompletableFuture<?>[]::new);
-        CompletableFuture.allOf(openings).join();
-        return List.copyOf(refused);
-    }
-
-    private void open(LocalReplica replica, MetadataImage image, Queue<LocalReplica> refused) {
+    boolean open(LocalReplica replica, MetadataImage image) {
         TopicPartition partition = replica.partition();
         try {
             if (logs.isLost(
@@ -61,7 +41,7 @@ final class LogOpening {
                 LOG.error("{}: the log is lost, because its directory is missing", partition);
                 replica.failed("its directory is missing: the disk was replaced or emptied");
                 replica.report(ReplicaFault.LOST);
-                return;
+                return true;
             }
             PartitionLog log = logs.open(partition, settings.of(partition, image), replica);
             replica.opened(log);
@@ -72,11 +52,12 @@ final class LogOpening {
             }
         } catch (TooManyOpenFilesException e) {
             replica.failed("this broker has no file descriptor left for its log");
-            refused.add(replica);
+            return false;
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("cannot open the log of {}", partition, e);
             failed(replica, e);
         }
+        return true;
     }
 
     /**

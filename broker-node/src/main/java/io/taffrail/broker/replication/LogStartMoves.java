@@ -2,6 +2,7 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.replication.PartitionLeader.DeleteOutcome;
+import io.taffrail.broker.stream.DiskQueue;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -27,6 +28,7 @@ final class LogStartMoves {
     private final LeaderEpoch epoch;
     private final LeaderProgress progress;
     private final Runnable onMoved;
+    private final DiskQueue deletions = new DiskQueue(1);
     private final CommitWaiters waiting = new CommitWaiters(0); // until the log start is in sync
 
     /**
@@ -47,7 +49,8 @@ final class LogStartMoves {
 
     /** Implements {@link PartitionLeader#deleteRecords}. */
     CompletableFuture<DeleteOutcome> deleteRecords(OptionalLong beforeOffset) {
-        return CompletableFuture.supplyAsync(() -> delete(beforeOffset), environment.blocking())
+        return CompletableFuture.supplyAsync(
+                        () -> delete(beforeOffset), deletions.on(environment.blocking()))
                 .thenCompose(this::inSync);
     }
 

@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.LeaderState;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.TimedOffset;
@@ -18,6 +19,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /**
  * Partition that this broker leads, in one leader epoch, as the services see it. Ends with that
@@ -70,21 +72,29 @@ public interface PartitionLeader {
      */
     Optional<LogFailure> ended();
 
+    /** Returns the queues in which all work waits that may block on the log. */
+    LogQueues queues();
+
     /**
-     * Appends on the caller's thread, without waiting for an fsync or for followers. The order of
-     * calls is the order in the log. Checking a batch takes CPU time in proportion to its size, so
-     * large or compressed batches belong on a worker thread.
+     * Checks batches on the caller's thread, and appends them on another one. Never blocks.
+     * Completes after the write, without waiting for an fsync or for followers, and before the next
+     * write begins. Completes earlier with a refusal if the time is up or the leadership ends; a
+     * write that has begun may then still succeed. The order of calls is the order in the log.
+     * Checking a batch takes CPU time in proportion to its size, so large or compressed batches
+     * belong on a worker thread.
      *
      * @param expectedBaseOffset offset that the first record has to get (compare-and-append);
      *     duplicates are recognised before this is checked
      * @param timeout time after which an append without acknowledgement fails with
      *     NOT_COMMITTED_IN_TIME
+     * @param wanted returns false, on any thread, once the batches must no longer be written
      */
-    AppendTicket append(
+    CompletableFuture<AppendTicket> submit(
             List<ProducedBatch> batches,
             OptionalLong expectedBaseOffset,
             Acks acks,
-            Duration timeout);
+            Duration timeout,
+            BooleanSupplier wanted);
 
     /**
      * Reads committed entries, from the entry that holds {@code fromOffset}: see {@link

@@ -13,7 +13,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.locks.Lock;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,8 +23,7 @@ import org.slf4j.LoggerFactory;
  * Appends under one leadership, and the requests that wait for their acknowledgement: until the
  * records are durable here (acks=leader) or committed (acks=all).
  *
- * <p>Thread-safe: appends share the lock of the epoch, and the log puts them in order. Requests are
- * completed without any lock held.
+ * <p>Thread-safe. Requests are completed without any lock held.
  */
 final class PendingAppends {
     private static final Logger LOG = LoggerFactory.getLogger(PendingAppends.class);
@@ -38,6 +39,7 @@ final class PendingAppends {
     private final LeaderProgress progress;
     private final Clock clock;
     private final Runnable onAppended;
+    private final UnwrittenAppends unwritten;
     private final CommitWaiters committed;
     private final CommitWaiters durable;
 
@@ -49,39 +51,50 @@ final class PendingAppends {
             LeaderEpoch epoch,
             LeaderProgress progress,
             Clock clock,
+            Executor writes,
             Runnable onAppended) {
         this.log = log;
         this.epoch = epoch;
         this.progress = progress;
         this.clock = clock;
         this.onAppended = onAppended;
+        this.unwritten = new UnwrittenAppends(log.partition(), writes);
         this.committed = new CommitWaiters(log.highWatermark());
         this.durable = new CommitWaiters(log.durableEndOffset());
     }
 
-    /** Implements {@link PartitionLeader#append}. */
-    AppendTicket append(
+    /** Implements {@link PartitionLeader#submit}. */
+    CompletableFuture<AppendTicket> submit(
             List<ProducedBatch> batches,
             OptionalLong expectedBaseOffset,
             Acks acks,
-            Duration timeout) {
+            Duration timeout,
+            BooleanSupplier wanted) {
+        long deadlineNanos = clock.nanoTime() + timeout.toNanos();
+        PartitionLog.CheckedAppend checked =
+                log.checkAsLeader(batches, epoch.number(), expectedBaseOffset);
+        return unwritten.add(() -> write(checked, acks, deadlineNanos), deadlineNanos, wanted);
+    }
+
+    private AppendTicket write(PartitionLog.CheckedAppend checked, Acks acks, long deadlineNanos) {
+        if (!epoch.fence().enter()) {
+            return new AppendTicket.Refused(epoch.ended().orElseThrow(), 0);
+        }
         List<AppendResult> results;
-        Lock lasting = epoch.shared();
-        lasting.lock();
         try {
             Optional<LogFailure> refused = epoch.ended().or(() -> refusal(acks));
             if (refused.isPresent()) {
                 return new AppendTicket.Refused(refused.get(), 0);
             }
-            results = log.appendAsLeader(batches, epoch.number(), expectedBaseOffset);
+            results = checked.write();
         } catch (IOException e) {
             LOG.debug("append to {} failed", log.partition(), e);
             return new AppendTicket.Refused(FailedLog.of(log, e), 0);
         } finally {
-            lasting.unlock();
+            epoch.fence().exit();
         }
         onAppended.run(); // before the fsync here, so that followers fsync at the same time
-        return ticket(results, acks, timeout);
+        return ticket(results, acks, deadlineNanos);
     }
 
     /**
@@ -107,11 +120,8 @@ final class PendingAppends {
                         .with("required", members.required()));
     }
 
-    /**
-     * Creates the answer. Must be called without the epoch's lock, because this completes other
-     * requests, and their dependents may append to other partitions.
-     */
-    private AppendTicket ticket(List<AppendResult> results, Acks acks, Duration timeout) {
+    /** Creates the answer. May complete other requests. */
+    private AppendTicket ticket(List<AppendResult> results, Acks acks, long deadlineNanos) {
         AppendResult last = results.get(results.size() - 1);
         long endOffset = 0;
         for (AppendResult result : results) {
@@ -126,8 +136,7 @@ final class PendingAppends {
             return new AppendTicket.Refused(rejected.failure(), results.size() - 1);
         }
         CommitWaiters waiters = acks == Acks.ALL ? committed : durable;
-        return new AppendTicket.Accepted(
-                results, waiters.await(endOffset, clock.nanoTime() + timeout.toNanos()));
+        return new AppendTicket.Accepted(results, waiters.await(endOffset, deadlineNanos));
     }
 
     /**
@@ -186,6 +195,7 @@ final class PendingAppends {
                                     + log.partition()
                                     + ", but not acknowledged in time: resend with the same"
                                     + " sequence");
+            unwritten.expire(now);
             committed.expire(now, late);
             durable.expire(now, late);
         }
@@ -195,9 +205,11 @@ final class PendingAppends {
     void end(LogFailure why) {
         committed.end(why);
         durable.end(why);
+        unwritten.end(why);
     }
 
     boolean isEmpty() {
-        return committed.size() + durable.size() == 0;
+        // In this order, because an append moves from the first to the others.
+        return unwritten.isEmpty() && committed.size() + durable.size() == 0;
     }
 }

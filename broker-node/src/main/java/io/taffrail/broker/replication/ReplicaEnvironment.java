@@ -13,7 +13,8 @@ import java.util.function.LongSupplier;
  *
  * @param brokerEpoch epoch of this broker's registration, once there is one
  * @param lag time that a member of an ISR may stay behind the log end before it is out of sync
- * @param blocking executor for tasks that wait for the disk
+ * @param appenders executor for appends, and for reads of what was just appended
+ * @param blocking executor for other tasks that wait for the disk
  */
 public record ReplicaEnvironment(
         int brokerId,
@@ -22,6 +23,7 @@ public record ReplicaEnvironment(
         ReplicaRules rules,
         Duration lag,
         Clock clock,
+        Executor appenders,
         Executor blocking,
         ReplicaFaults faults,
         IsrProposals proposals,

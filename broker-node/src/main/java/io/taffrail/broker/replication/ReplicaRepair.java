@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Repair of faulty replicas. The damaged part of a log is deleted, and the leader fills it again.
  * The repair waits until the metadata contains the fault and the replica is in neither ISR nor ELR
- * (P19). Runs on the metadata thread.
+ * (P19). The metadata thread decides, and {@link #run} is one of its {@link DiskSteps}.
  */
 final class ReplicaRepair {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRepair.class);

@@ -64,13 +64,19 @@ final class ReplicaRoles {
         }
     }
 
-    /** Gives {@code replica} the role that its partition state says. */
-    void take(LocalReplica replica, PartitionLog log, TopicImage topic) {
+    /**
+     * Gives {@code replica} the role that its partition state says. Returns false, and leaves it
+     * without a role, while its last role still changes the log.
+     */
+    boolean take(LocalReplica replica, PartitionLog log, TopicImage topic) {
         PartitionEntry entry = replica.entry();
         if (keeps(replica, entry, topic.partitions().size())) {
-            return;
+            return true;
         }
         replica.resign(movedTo(replica.partition(), entry));
+        if (!replica.whenQuiet().isDone()) {
+            return false;
+        }
         if (entry.isLedBy(environment.brokerId())) {
             LeaderReplica leader =
                     new LeaderReplica(
@@ -94,6 +100,7 @@ final class ReplicaRoles {
             replica.follow(follower);
             environment.streams().follow(follower);
         }
+        return true;
     }
 
     /**

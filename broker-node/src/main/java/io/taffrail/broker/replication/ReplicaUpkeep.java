@@ -12,7 +12,10 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -60,7 +63,11 @@ public final class ReplicaUpkeep implements AutoCloseable {
     private final RetentionClock retentionClock;
     private final List<ScheduledFuture<?>> tasks;
 
-    // Used by the worker's thread only.
+    // Replicas that a thread works on. While it hangs, the thread that replaces it skips them.
+    private final Set<LocalReplica> inNotes = ConcurrentHashMap.newKeySet();
+    private final Set<LocalReplica> inWork = ConcurrentHashMap.newKeySet();
+
+    // Used by one scrub at a time.
     private final Map<PartitionLog, Long> scrubbedTo = new WeakHashMap<>();
     private Iterator<LocalReplica> toScrub = Collections.emptyIterator();
 
@@ -87,13 +94,17 @@ public final class ReplicaUpkeep implements AutoCloseable {
                         every(
                                 HIGH_WATERMARK_INTERVAL,
                                 notes,
-                                () -> forEach((replica, log) -> log.noteHighWatermark())),
-                        every(intervals.retention(), worker, () -> forEach(this::retain)),
-                        every(intervals.compaction(), worker, () -> forEach(this::compact)),
+                                detached(notes, inNotes, ReplicaUpkeep::note)),
+                        every(
+                                intervals.retention(),
+                                worker,
+                                detached(worker, inWork, this::retain)),
+                        // Not detached, because each compaction needs much memory.
+                        every(intervals.compaction(), worker, () -> forEach(inWork, this::compact)),
                         every(
                                 intervals.checkpoint(),
                                 worker,
-                                () -> forEach((replica, log) -> log.checkpoint())),
+                                detached(worker, inWork, (replica, log) -> log.checkpoint())),
                         every(intervals.scrub(), worker, this::scrubNext));
     }
 
@@ -121,16 +132,26 @@ public final class ReplicaUpkeep implements AutoCloseable {
                                         .ifPresent(
                                                 log -> {
                                                     log.reportSlowIo(SLOW_IO_THRESHOLD);
-                                                    log.revokeIdleSlices(IDLE_SLICE);
                                                 }));
     }
 
+    private static void note(LocalReplica replica, PartitionLog log) throws IOException {
+        log.revokeIdleSlices(IDLE_SLICE); // waits for a read that hangs
+        log.noteHighWatermark();
+    }
+
+    /** Returns a task that only queues a pass, so that it is repeated even if the pass hangs. */
+    private Runnable detached(Executor executor, Set<LocalReplica> taken, Pass pass) {
+        return () -> executor.execute(() -> forEach(taken, pass));
+    }
+
     /** Runs a task for each log. A failure in one log does not affect the others. */
-    private void forEach(Pass pass) {
+    private void forEach(Set<LocalReplica> taken, Pass pass) {
         for (LocalReplica replica : replicas.all()) {
             if (replica.log().isPresent()
                     && replica.log().get().recoveryReport().outcome()
-                            != RecoveryReport.Outcome.CORRUPT) {
+                            != RecoveryReport.Outcome.CORRUPT
+                    && taken.add(replica)) {
                 try {
                     pass.run(replica, replica.log().get());
                 } catch (IOException e) {
@@ -140,6 +161,8 @@ public final class ReplicaUpkeep implements AutoCloseable {
                             "{}: maintenance of the log failed, and will be repeated later",
                             replica.partition(),
                             e);
+                } finally {
+                    taken.remove(replica);
                 }
             }
         }

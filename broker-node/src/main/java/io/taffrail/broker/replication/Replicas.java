@@ -23,16 +23,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Replicas of this broker. Opens their logs, assigns their roles and sets them aside as the
- * metadata says. Changed by the metadata thread only, which may block; any thread may look replicas
- * up.
+ * metadata says. Changed by the metadata thread only, which leaves the disk to {@link DiskSteps};
+ * any thread may look replicas up.
  */
 public final class Replicas {
     private static final Logger LOG = LoggerFactory.getLogger(Replicas.class);
+
+    /** Name of the step that stores the version of the metadata. No log has this name. */
+    private static final String RECORD = "/record";
 
     private final ReplicaEnvironment environment;
     private final ReplicaLogs logs;
@@ -45,14 +49,20 @@ public final class Replicas {
     private final ReplicaMap replicas = new ReplicaMap();
     private final ReplicaCounts counts;
 
-    // Used by the metadata thread only
+    // Also changed by steps on the disk
+    private final Set<LocalReplica> unopened = ConcurrentHashMap.newKeySet();
+    private volatile boolean unrecorded; // until the data directory says which metadata is applied
 
-    private final Set<LocalReplica> unopened = new HashSet<>(); // no file descriptor was left
-    private boolean unrecorded; // until the data directory says which metadata is applied
+    // Used by the metadata thread only
+    private final DiskSteps steps;
+    private final Set<LocalReplica> unsettled = new LinkedHashSet<>(); // their role is still due
+    private boolean lacksDescriptors;
+    private boolean started; // the first image is applied
 
     public Replicas(ReplicaEnvironment environment, ReplicaLogs logs, TopicDefaults defaults) {
         this.environment = environment;
         this.logs = logs;
+        this.steps = new DiskSteps(environment.blocking());
         this.settings = new LogSettings(defaults);
         this.opening = new LogOpening(environment, logs, settings);
         this.placement = new Placement(environment);
@@ -101,9 +111,12 @@ public final class Replicas {
                 setAside(replica, image);
             }
         }
-        logs.setAsideOthers(Placement.directoryNames(mine, image));
+        Set<String> kept = new HashSet<>(Placement.directoryNames(mine, image));
+        kept.addAll(steps.names()); // their own steps set them aside
+        steps.runOnDirectory(() -> logs.setAsideOthers(kept));
         apply(mine, image);
         brokersChanged();
+        started = true;
     }
 
     /**
@@ -140,14 +153,13 @@ public final class Replicas {
         }
     }
 
-    private void deleteTopic(TopicId topicId) throws IOException {
+    private void deleteTopic(TopicId topicId) {
         for (LocalReplica replica : replicas.ofTopic(topicId)) {
             delete(replica);
         }
     }
 
-    private void collect(TopicImage topic, List<PartitionEntry> mine, MetadataImage image)
-            throws IOException {
+    private void collect(TopicImage topic, List<PartitionEntry> mine, MetadataImage image) {
         for (PartitionEntry partition : topic.partitions()) {
             if (placement.isHere(partition)) {
                 mine.add(partition);
@@ -161,31 +173,81 @@ public final class Replicas {
     }
 
     private void apply(List<PartitionEntry> mine, MetadataImage image) throws IOException {
-        List<LocalReplica> missing = new ArrayList<>();
+        List<LocalReplica> changed = new ArrayList<>();
         for (PartitionEntry partition : mine) {
             Optional<LocalReplica> known = replicas.find(partition);
-            if (known.isEmpty()) {
-                missing.add(begin(partition, image));
-            } else if (known.get().log().isEmpty() && !known.get().reported()) {
-                missing.add(known.get()); // opening it failed before, and may work now
+            LocalReplica replica = known.orElseGet(() -> begin(partition, image));
+            replica.entry(partition);
+            // If opening failed before, it may work now.
+            if (known.isEmpty()
+                    || (isIdle(replica) && replica.log().isEmpty() && !replica.reported())) {
+                open(replica, image);
             }
+            changed.add(replica);
         }
-        List<LocalReplica> refused = opening.open(missing, image);
-        if (!refused.isEmpty() && unopened.isEmpty()) {
+        unsettled.addAll(changed);
+        awaitSteps();
+        warnOfDescriptors();
+        settle(changed.stream().filter(this::isIdle).toList(), image);
+        if (unrecorded && unopened.isEmpty() && !steps.isBusy(RECORD)) {
+            unrecorded = false;
+            steps.run(RECORD, () -> record(image));
+            awaitSteps();
+        }
+    }
+
+    /** Waits without a limit for the first image, because the broker serves nothing before. */
+    private void awaitSteps() throws IOException {
+        if (!started) {
+            steps.awaitAll();
+        }
+        steps.await();
+    }
+
+    private static String nameOf(LocalReplica replica) {
+        return replica.partition().directoryName();
+    }
+
+    private boolean isIdle(LocalReplica replica) {
+        return !steps.isBusy(nameOf(replica));
+    }
+
+    private void open(LocalReplica replica, MetadataImage image) {
+        unrecorded = true;
+        unopened.add(replica);
+        steps.run(
+                nameOf(replica),
+                () -> {
+                    if (opening.open(replica, image)) {
+                        unopened.remove(replica);
+                    }
+                });
+    }
+
+    private void warnOfDescriptors() {
+        long refused =
+                unopened.stream().filter(each -> isIdle(each) && unopened.contains(each)).count();
+        if (refused > 0 && !lacksDescriptors) {
             LOG.warn(
                     "could not open {} logs, because this process has no file descriptors left."
                             + " Trying again until it has some. If this continues, raise its limit"
                             + " of open files",
-                    refused.size());
+                    refused);
         }
-        missing.forEach(unopened::remove);
-        unopened.addAll(refused);
-        for (PartitionEntry partition : mine) {
-            takeRole(replicas.find(partition).orElseThrow(), partition, image);
+        lacksDescriptors = refused > 0;
+    }
+
+    /** Repairs replicas and gives them their roles, unless the disk takes too long for that. */
+    private void settle(List<LocalReplica> due, MetadataImage image) throws IOException {
+        for (LocalReplica replica : due) {
+            repairIfDue(replica, image);
+            takeRole(replica, image);
         }
-        unrecorded |= !missing.isEmpty();
-        if (unrecorded && unopened.isEmpty()) {
-            record(image);
+        awaitSteps();
+        for (LocalReplica replica : due) {
+            if (unsettled.contains(replica)) {
+                takeRole(replica, image);
+            }
         }
     }
 
@@ -194,7 +256,6 @@ public final class Replicas {
      * because a log without one would count as lost after a restart (P4).
      */
     private void record(MetadataImage image) throws DataDirectoryException {
-        unrecorded = false;
         try {
             logs.applied(image.version());
         } catch (DataDirectoryException e) {
@@ -206,18 +267,18 @@ public final class Replicas {
     }
 
     /**
-     * Returns whether all of the last image is applied. If not, there were too few file
-     * descriptors, and {@link #complete} must be called after a while.
+     * Returns whether all of the last image is applied. If not, there were too few file descriptors
+     * or the disk is slow, and {@link #complete} must be called after a while.
      */
     public boolean isComplete() {
-        return !unrecorded;
+        return !unrecorded && unsettled.isEmpty() && steps.names().isEmpty();
     }
 
-    /** Opens the logs for which there was no file descriptor, as far as there are some now. */
+    /** Applies the rest of the last image, as far as that is possible now. */
     public void complete() throws IOException {
         MetadataImage image = roles.image();
         List<PartitionEntry> remaining = new ArrayList<>();
-        for (LocalReplica replica : unopened) {
+        for (LocalReplica replica : unsettled) {
             TopicPartition partition = replica.partition();
             image.partition(partition.topicId(), partition.partition()).ifPresent(remaining::add);
         }
@@ -235,60 +296,93 @@ public final class Replicas {
         return replica;
     }
 
-    private void takeRole(LocalReplica replica, PartitionEntry partition, MetadataImage image) {
-        replica.entry(partition);
-        LogConfig config = settings.of(replica.partition(), image);
+    private void repairIfDue(LocalReplica replica, MetadataImage image) {
         if (repair.isDue(replica)) {
             // Subscriptions and acknowledgements of the old log are void, so the replica needs a
             // new role (P12).
-            replica.resign(roles.movedTo(replica.partition(), partition));
-            repair.run(replica, config);
+            resign(replica, roles.movedTo(replica.partition(), replica.entry()));
+            LogConfig config = settings.of(replica.partition(), image);
+            steps.run(nameOf(replica), () -> repair.run(replica, config));
+        }
+    }
+
+    /** Ends the role of a replica. Later steps wait for its last change of the log. */
+    private void resign(LocalReplica replica, LogFailure why) {
+        replica.resign(why);
+        steps.include(nameOf(replica), replica.whenQuiet());
+    }
+
+    private void takeRole(LocalReplica replica, MetadataImage image) {
+        if (!isIdle(replica) || unopened.contains(replica)) {
+            return;
         }
         Optional<PartitionLog> log = replica.log();
         if (log.isEmpty()) {
+            unsettled.remove(replica);
             return;
         }
+        LogConfig config = settings.of(replica.partition(), image);
         if (!config.equals(log.get().config())) {
             log.get().reconfigure(config);
         }
-        flushProof.give(replica, log.get());
-        roles.take(replica, log.get(), image.topic(partition.topicId()).orElseThrow());
+        if (roles.take(
+                replica, log.get(), image.topic(replica.partition().topicId()).orElseThrow())) {
+            flushProof.give(replica, log.get());
+            unsettled.remove(replica);
+        } else {
+            steps.include(nameOf(replica), replica.whenQuiet());
+        }
     }
 
     /**
      * Sets aside a replica that the metadata no longer places here. Newer metadata may place it
      * here again (P4).
      */
-    private void setAside(LocalReplica replica, MetadataImage image) throws IOException {
+    private void setAside(LocalReplica replica, MetadataImage image) {
         TopicPartition partition = replica.partition();
         Optional<PartitionEntry> entry =
                 image.partition(partition.topicId(), partition.partition());
         letGo(replica, roles.movedTo(partition, entry.orElse(replica.entry())));
-        logs.setAside(partition);
-        LOG.info("{}: set the log aside, because the metadata no longer places it here", partition);
+        steps.run(
+                nameOf(replica),
+                () -> {
+                    abandonLog(replica);
+                    logs.setAside(partition);
+                    LOG.info(
+                            "{}: set the log aside, because the metadata no longer places it here",
+                            partition);
+                });
     }
 
     /** Deletes the replica of a deleted topic. The topic's id is never used again. */
-    private void delete(LocalReplica replica) throws IOException {
+    private void delete(LocalReplica replica) {
         TopicPartition partition = replica.partition();
         letGo(replica, LogFailure.of(LogError.UNKNOWN_TOPIC, partition.topic() + " was deleted"));
-        environment
-                .blocking()
-                .execute(
-                        () -> {
-                            try {
-                                logs.delete(partition);
-                                LOG.info("deleted the log of {}", partition);
-                            } catch (IOException e) {
-                                LOG.warn("could not delete the log of {}", partition, e);
-                            }
-                        });
+        steps.run(
+                nameOf(replica),
+                () -> {
+                    abandonLog(replica);
+                    environment.blocking().execute(() -> deleteFiles(partition));
+                });
     }
 
-    private void letGo(LocalReplica replica, LogFailure why) throws IOException {
-        replica.resign(why);
+    private void deleteFiles(TopicPartition partition) {
+        try {
+            logs.delete(partition);
+            LOG.info("deleted the log of {}", partition);
+        } catch (IOException e) {
+            LOG.warn("could not delete the log of {}", partition, e);
+        }
+    }
+
+    private void letGo(LocalReplica replica, LogFailure why) {
+        resign(replica, why);
         replicas.remove(replica);
         unopened.remove(replica);
+        unsettled.remove(replica);
+    }
+
+    private static void abandonLog(LocalReplica replica) throws IOException {
         if (replica.log().isPresent()) {
             replica.log().get().abandon();
         }
@@ -304,7 +398,7 @@ public final class Replicas {
         roles.beginHandOver();
     }
 
-    /** Ends the role of every replica. Nothing is appended after that. */
+    /** Ends the role of every replica. No append begins after that. */
     public void resignAll(LogFailure why) {
         all().forEach(replica -> replica.resign(why));
     }
@@ -314,6 +408,7 @@ public final class Replicas {
      * empty if a log could not be closed in order (P3).
      */
     public Optional<Map<String, Long>> close() {
+        steps.awaitAll();
         return LogClosing.close(openLogs(), environment.blocking());
     }
 

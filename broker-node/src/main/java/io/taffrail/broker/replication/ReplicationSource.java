@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.FollowerOpen;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.model.TopicPartition;
 
 /**
@@ -14,9 +15,12 @@ public interface ReplicationSource {
 
     int leaderEpoch();
 
+    /** Returns the queues in which all work waits that may block on the log. */
+    LogQueues queues();
+
     /**
      * Answers an open request. An accepted one ends the follower's earlier subscription, and sets
-     * its acknowledged offset. May read the disk.
+     * its acknowledged offset. May read the disk under the lock of the log.
      */
     OpenOutcome open(FollowerOpen open);
 

@@ -92,7 +92,7 @@ public interface ReplicationTarget {
      */
     OptionalLong badEntryOffset();
 
-    /** Takes over the leader's marks. May block when the log start moves. */
+    /** Takes over the leader's marks. May block if the leader's log start is above this log's. */
     void marks(long subscription, ReplicaMarks marks);
 
     /**
@@ -104,7 +104,7 @@ public interface ReplicationTarget {
      */
     record Vouched(long subscription, long offset, long logStartOffset, long compactedOffset) {}
 
-    /** Returns what this replica can acknowledge now. */
+    /** Returns what this replica can acknowledge now. May be called during an append. */
     Vouched vouched();
 
     /**

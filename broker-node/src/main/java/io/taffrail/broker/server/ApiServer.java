@@ -205,6 +205,11 @@ public final class ApiServer implements AutoCloseable {
         healthNames.forEach(name -> health.setStatus(name, status));
     }
 
+    /** Calls {@code listener} several times a second while an event loop serves no connection. */
+    public void whileStalled(Runnable listener) {
+        eventLoops.whileStalled(listener);
+    }
+
     /** Returns the number of open connections. */
     public int openConnections() {
         return connections.open();

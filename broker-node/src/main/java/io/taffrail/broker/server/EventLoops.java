@@ -5,8 +5,10 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Threads of a server. They use java.nio, because epoll was no faster in our measurements and needs
@@ -24,6 +26,8 @@ record EventLoops(EventLoopGroup acceptor, EventLoopGroup workers) implements Au
 
     private static final long STOP_MS = 2_000;
 
+    private static final long PROBE_MS = 250;
+
     static EventLoops start() {
         return new EventLoops(
                 new MultiThreadIoEventLoopGroup(
@@ -34,6 +38,28 @@ record EventLoops(EventLoopGroup acceptor, EventLoopGroup workers) implements Au
 
     ScheduledExecutorService timer() {
         return acceptor;
+    }
+
+    /**
+     * Calls {@code listener} at each probe that finds the last two probes of a worker still
+     * waiting.
+     */
+    void whileStalled(Runnable listener) {
+        for (Executor worker : workers) {
+            AtomicInteger waiting = new AtomicInteger();
+            Runnable probe =
+                    () -> {
+                        if (waiting.get() >= 2) {
+                            listener.run();
+                        } else {
+                            waiting.incrementAndGet();
+                            worker.execute(waiting::decrementAndGet);
+                        }
+                    };
+            var unused =
+                    acceptor.scheduleWithFixedDelay(
+                            probe, PROBE_MS, PROBE_MS, TimeUnit.MILLISECONDS);
+        }
     }
 
     /** Stops the threads. Does not wait for their end. */

@@ -144,15 +144,24 @@ public final class ServerStream<Q, R> {
 
     /** Runs a task that may block on {@code worker}. An exception ends the stream. */
     public void runOn(Executor worker, Runnable task) {
-        memory.inTurns(worker)
-                .execute(
-                        () -> {
-                            try {
-                                task.run();
-                            } catch (Throwable e) {
-                                later(() -> fail(e));
-                            }
-                        });
+        worker.execute(
+                () -> {
+                    try {
+                        task.run();
+                    } catch (Throwable e) {
+                        later(() -> fail(e));
+                    }
+                });
+    }
+
+    /** Runs a task like {@link #later}, after a delay. */
+    void after(Duration delay, Runnable task) {
+        var unused = timer.schedule(() -> later(task), delay.toNanos(), TimeUnit.NANOSECONDS);
+    }
+
+    /** Returns the part of its connection's memory that this stream holds. */
+    public ClientMemory.Holding memory() {
+        return memory;
     }
 
     private void runUnlessOver(Runnable task, Runnable otherwise) {

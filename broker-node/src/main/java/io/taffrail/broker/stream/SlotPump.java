@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 
 /**
  * Sends what the slots of a stream have, in turn. Nothing is read while the receiver is slow. So a
- * stream holds what gRPC accepts, one more response, and one result of a read on another thread.
- * Belongs to the stream's thread.
+ * stream holds what gRPC accepts, one more response, and the results of a few reads ({@link
+ * ReadTurns}). Belongs to the stream's thread.
  */
 public final class SlotPump {
     /** Part of a stream that has responses to send. */
@@ -37,18 +37,19 @@ public final class SlotPump {
         void discard();
     }
 
-    private record Finished(Slot slot, ReadResult result) {}
+    private static final int TAIL_READS_AT_ONCE = 4;
+
+    private record Finished(Slot slot, ReadTurns.Turn turn, ReadResult result) {}
 
     private final ServerStream<?, StreamResponse> stream;
     private final Executor readers;
     private final ByteBudget.Share share;
     private final Queue<Supplier<StreamResponse>> urgent = new ArrayDeque<>();
     private final Set<Slot> turns = new LinkedHashSet<>();
-    private final Set<Slot> waitingToRead = new LinkedHashSet<>();
+    private final ReadTurns tailReads;
+    private final ReadTurns otherReads;
     private final List<Charge> copied = new ArrayList<>();
-    private boolean reading; // until the result is delivered
-    private Slot nextReader; // null unless slots wait to read and none reads
-    private Finished finished; // null: none
+    private final Queue<Finished> finished = new ArrayDeque<>();
     private boolean waitingForRoom;
 
     /**
@@ -62,6 +63,8 @@ public final class SlotPump {
         this.stream = stream;
         this.readers = readers;
         this.share = share;
+        this.tailReads = new ReadTurns(TAIL_READS_AT_ONCE, stream, turns::add);
+        this.otherReads = new ReadTurns(1, stream, turns::add);
     }
 
     /** Gives the slot a turn, after the slots that wait for theirs. */
@@ -81,14 +84,14 @@ public final class SlotPump {
 
     /** Returns how many slots wait for a turn. */
     public int waitingSlots() {
-        return turns.size() + waitingToRead.size();
+        return turns.size() + tailReads.waitingSlots() + otherReads.waitingSlots();
     }
 
     /** Gives the slot no more turns. */
     public void forget(Slot slot) {
         turns.remove(slot);
-        waitingToRead.remove(slot);
-        passReadingAfter(slot);
+        tailReads.forget(slot);
+        otherReads.forget(slot);
     }
 
     // Sending
@@ -112,12 +115,10 @@ public final class SlotPump {
             send(urgent.remove().get());
             return true;
         }
-        if (finished != null) {
-            Finished next = finished;
-            finished = null;
-            reading = false;
+        if (!finished.isEmpty()) {
+            Finished next = finished.remove();
             boolean hasMore = next.result().deliver();
-            passReading(); // before the slot that has just read gets another turn
+            next.turn().end(); // before the slot that has just read gets another turn
             again(next.slot(), hasMore);
             return true;
         }
@@ -129,7 +130,8 @@ public final class SlotPump {
         }
         Slot slot = pollFirst(turns);
         again(slot, slot.step());
-        passReadingAfter(slot);
+        tailReads.stepped(slot);
+        otherReads.stepped(slot);
         return true;
     }
 
@@ -162,44 +164,36 @@ public final class SlotPump {
     // Reads that may wait for the disk
 
     /**
-     * Returns whether the slot may call {@link #read} now. One read of a stream runs at a time. If
-     * another one runs, the slot gets a turn after it.
+     * Returns whether the slot may call {@link #read} now. If not, it gets a turn when it may.
+     *
+     * @param tail whether the read only copies entries that were just appended
      */
-    public boolean mayRead(Slot slot) {
-        boolean isNext = !reading && (nextReader == null || nextReader == slot);
-        if (!isNext) {
-            waitingToRead.add(slot);
-        }
-        return isNext;
+    public boolean mayRead(Slot slot, boolean tail) {
+        return (tail ? tailReads : otherReads).isFreeFor(slot);
     }
 
-    /** Lets the slot read next that has waited longest. */
-    private void passReading() {
-        if (!waitingToRead.isEmpty()) {
-            nextReader = pollFirst(waitingToRead);
-            enqueue(nextReader);
-        }
-    }
-
-    /** Lets another slot read if this one could, and has had its turn or ended. */
-    private void passReadingAfter(Slot slot) {
-        if (nextReader == slot) {
-            nextReader = null;
-            if (!reading) {
-                passReading();
-            }
-        }
-    }
-
-    /** Runs a read on another thread, and then delivers its result in a turn of the slot. */
-    public void read(Slot slot, Supplier<ReadResult> read) {
-        reading = true;
+    /**
+     * Runs a read on another thread, and then delivers its result in a turn of the slot. Even a
+     * read of the page cache can wait, for a write to the same file.
+     */
+    public void read(Slot slot, boolean tail, LogQueues log, Supplier<ReadResult> read) {
+        ReadTurns.Turn turn = (tail ? tailReads : otherReads).take(slot);
         stream.runOn(
-                readers,
+                tail ? log.tailReads(stream.memory()) : readers(log),
                 () -> {
                     ReadResult result = read.get();
-                    stream.laterOr(() -> finished = new Finished(slot, result), result::discard);
+                    stream.laterOr(
+                            () -> {
+                                turn.returned();
+                                finished.add(new Finished(slot, turn, result));
+                            },
+                            result::discard);
                 });
+    }
+
+    /** Returns the executor for reads of this stream anywhere in a log. */
+    public Executor readers(LogQueues log) {
+        return log.reads(stream.memory().inTurns(readers));
     }
 
     // Memory
@@ -220,10 +214,8 @@ public final class SlotPump {
 
     /** Discards what will not be sent, because the stream has ended. */
     public void release() {
-        if (finished != null) {
-            finished.result().discard();
-            finished = null;
-        }
+        finished.forEach(each -> each.result().discard());
+        finished.clear();
     }
 
     /** Called when gRPC holds no more responses of the stream. */

@@ -5,6 +5,7 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.AppendTicket;
 import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.TimedOffset;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 
 /** Leader that has offsets but no log. It can only delete records. */
 final class FakeLeader implements PartitionLeader {
@@ -121,11 +123,17 @@ final class FakeLeader implements PartitionLeader {
     }
 
     @Override
-    public AppendTicket append(
+    public LogQueues queues() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<AppendTicket> submit(
             List<ProducedBatch> batches,
             OptionalLong expectedBaseOffset,
             Acks acks,
-            Duration timeout) {
+            Duration timeout,
+            BooleanSupplier wanted) {
         throw notHere();
     }
 

@@ -86,11 +86,13 @@ class CommitScenarioTest {
         assertThat(error(waiting)).isEqualTo(LogError.NOT_LEADER);
         assertThat(former.ended()).isPresent();
         var late =
-                former.append(
-                        List.of(batch("late")),
-                        OptionalLong.empty(),
-                        Acks.ALL,
-                        ReplicationScript.TIMEOUT);
+                former.submit(
+                                List.of(batch("late")),
+                                OptionalLong.empty(),
+                                Acks.ALL,
+                                ReplicationScript.TIMEOUT,
+                                () -> true)
+                        .join();
         assertThat(error(ReplicationScript.answer(late))).isEqualTo(LogError.NOT_LEADER);
         assertThat(script.broker(1).log().logEndOffset()).as("nothing was written").isEqualTo(1);
     }
@@ -133,11 +135,13 @@ class CommitScenarioTest {
                             ReplicationScript.answer(
                                     script.broker(1)
                                             .leader()
-                                            .append(
+                                            .submit(
                                                     List.of(large),
                                                     OptionalLong.empty(),
                                                     Acks.LEADER,
-                                                    ReplicationScript.TIMEOUT)));
+                                                    ReplicationScript.TIMEOUT,
+                                                    () -> true)
+                                            .join()));
             taken += refused.isEmpty() ? 1 : 0;
         }
         assertThat(refused.orElseThrow().error()).isEqualTo(LogError.NOT_ENOUGH_REPLICAS);

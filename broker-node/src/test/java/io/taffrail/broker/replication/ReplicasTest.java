@@ -148,7 +148,14 @@ class ReplicasTest {
         // There may be two calls, because another thread reports that "a" is committed, perhaps
         // late.
         assertThat(heard).isNotEmpty().allMatch(failure -> failure.error() == LogError.NOT_LEADER);
-        assertThat(first.append(List.of(batch("late")), OptionalLong.empty(), Acks.ALL, LONG))
+        assertThat(
+                        first.submit(
+                                        List.of(batch("late")),
+                                        OptionalLong.empty(),
+                                        Acks.ALL,
+                                        LONG,
+                                        () -> true)
+                                .join())
                 .isInstanceOf(AppendTicket.Refused.class);
         assertThat(leader().leaderEpoch()).isEqualTo(1);
         assertThat(append("b")).isEmpty();
@@ -334,16 +341,24 @@ class ReplicasTest {
         assertThat(failure.metadata()).containsEntry("in_sync", "1").containsEntry("required", "2");
         assertThat(leader().logEndOffset()).isZero();
         AppendTicket leaderOnly =
-                leader().append(List.of(batch("b")), OptionalLong.empty(), Acks.LEADER, LONG);
+                leader().submit(
+                                List.of(batch("b")),
+                                OptionalLong.empty(),
+                                Acks.LEADER,
+                                LONG,
+                                () -> true)
+                        .join();
         assertThat(acknowledgement(leaderOnly)).isEmpty();
         assertThat(leader().highWatermark().orElseThrow()).isZero();
         // A retry of a record that is not committed is not answered before it is committed (I4).
         AppendTicket waiting =
-                leader().append(
+                leader().submit(
                                 List.of(batch("c")),
                                 OptionalLong.empty(),
                                 Acks.LEADER,
-                                Duration.ofMillis(1));
+                                Duration.ofMillis(1),
+                                () -> true)
+                        .join();
         assertThat(waiting).isInstanceOf(AppendTicket.Accepted.class);
     }
 
@@ -353,10 +368,22 @@ class ReplicasTest {
         ProducedBatch batch = builder("a").producer(9, 0, 0).build();
         AppendTicket.Accepted first =
                 (AppendTicket.Accepted)
-                        leader().append(List.of(batch), OptionalLong.empty(), Acks.ALL, LONG);
+                        leader().submit(
+                                        List.of(batch),
+                                        OptionalLong.empty(),
+                                        Acks.ALL,
+                                        LONG,
+                                        () -> true)
+                                .join();
         AppendTicket.Accepted second =
                 (AppendTicket.Accepted)
-                        leader().append(List.of(batch), OptionalLong.of(77), Acks.ALL, LONG);
+                        leader().submit(
+                                        List.of(batch),
+                                        OptionalLong.of(77),
+                                        Acks.ALL,
+                                        LONG,
+                                        () -> true)
+                                .join();
         assertThat(second.results().get(0)).isInstanceOf(AppendResult.Duplicate.class);
         assertThat(second.acknowledged().get()).isEmpty();
         assertThat(first.acknowledged().get()).isEmpty();
@@ -387,7 +414,13 @@ class ReplicasTest {
 
     private Optional<LogFailure> append(String... values) throws Exception {
         return acknowledgement(
-                leader().append(List.of(batch(values)), OptionalLong.empty(), Acks.ALL, LONG));
+                leader().submit(
+                                List.of(batch(values)),
+                                OptionalLong.empty(),
+                                Acks.ALL,
+                                LONG,
+                                () -> true)
+                        .join());
     }
 
     private static Optional<LogFailure> acknowledgement(AppendTicket ticket) throws Exception {

@@ -225,7 +225,10 @@ final class ReplicationScript {
 
     AppendTicket append(int id, Acks acks, ProducedBatch batch) throws IOException {
         AppendTicket ticket =
-                broker(id).leader().append(List.of(batch), OptionalLong.empty(), acks, TIMEOUT);
+                broker(id)
+                        .leader()
+                        .submit(List.of(batch), OptionalLong.empty(), acks, TIMEOUT, () -> true)
+                        .join();
         invariants.check();
         return ticket;
     }

@@ -86,6 +86,7 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
                                 ReplicationScript.LAG,
                                 clock,
                                 Runnable::run,
+                                Runnable::run,
                                 this,
                                 this,
                                 streamed -> target = streamed,

@@ -167,7 +167,14 @@ class SlowDiskTest {
         PartitionLeader leader = replicas.leader(TOPIC, 0).orElseThrow();
         RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
         batch.append(1000, null, "a".getBytes(UTF_8), List.of());
-        assertThat(leader.append(List.of(batch.build()), OptionalLong.empty(), Acks.ALL, LOOK))
+        assertThat(
+                        leader.submit(
+                                        List.of(batch.build()),
+                                        OptionalLong.empty(),
+                                        Acks.ALL,
+                                        LOOK,
+                                        () -> true)
+                                .join())
                 .isInstanceOf(AppendTicket.Accepted.class);
         assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
     }

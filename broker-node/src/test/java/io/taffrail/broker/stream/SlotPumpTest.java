@@ -6,19 +6,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.rpc.Status;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.model.LogFailure;
+import io.taffrail.testsupport.SimulatedProcess;
+import io.taffrail.testsupport.SimulatedScheduler;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.ScheduledExecutorService;
+import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
 
 class SlotPumpTest {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private final Queue<Runnable> reads = new ArrayDeque<>();
     private final FakeServerCall<String, StreamResponse> call = new FakeServerCall<>();
+    private final ScheduledExecutorService timer =
+            new SimulatedProcess(new SimulatedScheduler(1), "broker", Assertions::fail)
+                    .executor("timer");
     private final ServerStream<String, StreamResponse> stream =
-            new ServerStream<>(call, tasks::add, null);
+            new ServerStream<>(call, tasks::add, timer);
     private final ByteBudget budget = new ByteBudget(ByteBudget.FLOOR_BYTES, change -> {});
     private final SlotPump pump = new SlotPump(stream, reads::add, budget.share());
     private final List<String> events = new ArrayList<>();
@@ -87,9 +94,9 @@ class SlotPumpTest {
 
         @Override
         public boolean step() {
-            if (count > 0 && pump.mayRead(this)) {
+            if (count > 0 && pump.mayRead(this, false)) {
                 count--;
-                pump.read(this, () -> result(name));
+                pump.read(this, false, new LogQueues(reads::add), () -> result(name));
             }
             return false;
         }

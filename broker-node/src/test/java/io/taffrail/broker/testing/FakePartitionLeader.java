@@ -5,6 +5,7 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.AppendTicket;
 import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.LogConfig;
@@ -33,8 +34,10 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /**
  * Leader over a real log, without followers. Records are committed immediately, or when a test
@@ -42,6 +45,7 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class FakePartitionLeader implements PartitionLeader, AutoCloseable {
     private final PartitionLog log;
+    private final LogQueues queues = new LogQueues(ForkJoinPool.commonPool());
     private final int leaderEpoch;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<Waiter> waiters = new ArrayList<>(); // under this object's lock
@@ -187,6 +191,25 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     // Called by the broker
 
     @Override
+    public LogQueues queues() {
+        return queues;
+    }
+
+    @Override
+    public CompletableFuture<AppendTicket> submit(
+            List<ProducedBatch> batches,
+            OptionalLong expectedBaseOffset,
+            Acks acks,
+            Duration timeout,
+            BooleanSupplier wanted) {
+        return CompletableFuture.completedFuture(
+                wanted.getAsBoolean()
+                        ? append(batches, expectedBaseOffset, acks, timeout)
+                        : new AppendTicket.Refused(
+                                LogFailure.of(LogError.NOT_COMMITTED_IN_TIME, "not wanted"), 0));
+    }
+
+    /** Appends on the caller's thread. */
     public AppendTicket append(
             List<ProducedBatch> batches,
             OptionalLong expectedBaseOffset,

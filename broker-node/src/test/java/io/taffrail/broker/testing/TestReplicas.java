@@ -44,6 +44,7 @@ public final class TestReplicas {
                 ReplicaRules.PROTOCOL,
                 Duration.ofSeconds(5),
                 Clock.SYSTEM,
+                Runnable::run,
                 blocking,
                 faults,
                 (proposal, answer) -> {},

@@ -18,6 +18,7 @@ import io.taffrail.broker.replication.ReplicationSource;
 import io.taffrail.broker.replication.ReplicationSources.Lookup;
 import io.taffrail.broker.replication.stream.FeedReads.Outcome;
 import io.taffrail.broker.stream.ByteBudget;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamResponse;
@@ -51,6 +52,7 @@ final class FeedSlot implements SlotPump.Slot {
     private final AtomicBoolean woken = new AtomicBoolean();
 
     private ReplicaSubscription source; // null until the leader accepted
+    private LogQueues queues; // set with the source
     private int leaderEpoch;
     private Subscription listening = () -> {};
     private ReplicaMarks sentMarks; // null: none
@@ -117,8 +119,8 @@ final class FeedSlot implements SlotPump.Slot {
             return;
         }
         ReplicationSource leader = ((Lookup.Found) lookup).source();
-        environment()
-                .readers()
+        leader.queues()
+                .writes()
                 .execute(
                         () -> {
                             try {
@@ -141,6 +143,7 @@ final class FeedSlot implements SlotPump.Slot {
         sendFirst(state().setOpened(SubscriptionTranslator.toProto(outcome)));
         if (outcome instanceof OpenOutcome.Accepted accepted) {
             source = accepted.subscription();
+            queues = leader.queues();
             leaderEpoch = leader.leaderEpoch();
             nextOffset = open.getLogEndOffset();
             listening = leader.subscribeReplication(this::wake);
@@ -202,50 +205,44 @@ final class FeedSlot implements SlotPump.Slot {
     @Override
     public boolean step() {
         try {
-            return sendNext();
+            sendNext();
         } catch (Throwable e) {
             fail(e);
-            return false;
         }
+        return false;
     }
 
-    private boolean sendNext() {
+    private void sendNext() {
         if (ended || source == null) {
-            return false;
+            return;
         }
         Optional<LogFailure> over = source.ended();
         if (over.isPresent()) {
             end(over.get());
-            return false;
+            return;
         }
         if (nextOffset >= source.logEndOffset()) {
             atTail = true;
             atTailNanos = nanoTime();
-        } else if (!reading && read()) {
-            return true;
+        } else if (!reading) {
+            read();
         }
-        if (!ended && !source.marks().equals(sentMarks)) {
+        // A run that is being read carries the marks.
+        if (!reading && !source.marks().equals(sentMarks)) {
             feed.marks().enqueue(this);
         }
-        return false;
     }
 
-    /** Returns whether a run was sent. */
-    private boolean read() {
+    private void read() {
         boolean inMemory = atTail && nanoTime() - atTailNanos < TAIL_AGE.toNanos();
-        if (!inMemory && !feed.pump().mayRead(this)) {
-            return false;
+        if (!feed.pump().mayRead(this, inMemory)) {
+            return;
         }
         int share = feed.credit().takeShare(this);
-        if (share == 0) {
-            return false;
+        if (share > 0) {
+            reading = true;
+            feed.pump().read(this, inMemory, queues, () -> new Finished(share, read(share)));
         }
-        if (inMemory) {
-            return take(share, read(share));
-        }
-        reading = true;
-        feed.pump().read(this, () -> new Finished(share, read(share)));
-        return false;
     }
 
     private Outcome read(int maxBytes) {
@@ -264,12 +261,18 @@ final class FeedSlot implements SlotPump.Slot {
         @Override
         public boolean deliver() {
             reading = false;
-            if (ended) {
+            // After the end of the leadership, the read may have found entries of another one.
+            if (ended || source.ended().isPresent()) {
                 outcome.discard();
                 feed.credit().settle(share, 0);
+                return !ended;
+            }
+            try {
+                return take(share, outcome);
+            } catch (Throwable e) {
+                fail(e);
                 return false;
             }
-            return take(share, outcome);
         }
 
         @Override

@@ -13,10 +13,14 @@ import io.taffrail.broker.replication.ReplicationTarget.Next;
 import io.taffrail.broker.replication.ReplicationTarget.Vouched;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +50,22 @@ final class FetcherSlot {
      */
     private static final int MAX_OPENS_IN_A_ROW = 16;
 
+    /**
+     * Time of a step after which the slot unsubscribes. The entries that wait for it would
+     * otherwise keep the credit that all replicas of the stream share.
+     */
+    private static final Duration WORK_AT_MOST = Duration.ofSeconds(1);
+
+    /** Size from which no more runs join a step. A step that hangs keeps their credit. */
+    private static final int STEP_BYTES = 256 << 10;
+
+    /** Message from the leader. */
+    private sealed interface Message {}
+
+    private record Pushed(FetcherCall call, ReplicaPush push, int bytes) implements Message {}
+
+    private record Marked(ReplicaMarks marks) implements Message {}
+
     private enum State {
         /** The slot opens a subscription when there is a call and the pause is over. */
         CLOSED,
@@ -69,11 +89,13 @@ final class FetcherSlot {
     private long askedNanos;
     private long belongsHereNanos;
     private int opensInARow;
-    private long logStartOffset; // last value that the replica got
+
     private Optional<Vouched> acknowledged = Optional.empty();
 
     private boolean working; // a step runs on another thread
-    private final Queue<Runnable> afterWork = new ArrayDeque<>();
+    private long workingSinceNanos;
+    private final Queue<Message> inbox = new ArrayDeque<>();
+    private boolean moving; // to the other stream, after the step in progress
     private boolean released;
 
     FetcherSlot(ReplicaFetcher fetcher, int number, ReplicationTarget target) {
@@ -94,18 +116,25 @@ final class FetcherSlot {
     }
 
     /**
-     * Returns whether the replica must move to the other stream, and can do so now because no step
-     * is in progress. An in-sync replica that falls behind stays on its stream for {@code
-     * BEHIND_AT_MOST}.
+     * Returns whether the replica must move to the other stream. An in-sync replica that falls
+     * behind stays on its stream for {@code BEHIND_AT_MOST}.
      */
     boolean belongsElsewhere(long nowNanos) {
         if (Traffic.of(target) == fetcher.traffic()) {
             belongsHereNanos = nowNanos;
         }
         Duration patience = fetcher.traffic() == Traffic.IN_SYNC ? BEHIND_AT_MOST : Duration.ZERO;
-        return nowNanos - belongsHereNanos > patience.toNanos()
-                && !working
-                && state != State.PREPARING;
+        return nowNanos - belongsHereNanos > patience.toNanos() && state != State.PREPARING;
+    }
+
+    /** Moves the replica to the other stream as soon as no step is in progress. */
+    void moveSoon() {
+        if (working) {
+            moving = true;
+            tick(fetcher.nanoTime());
+        } else {
+            fetcher.move(this);
+        }
     }
 
     void listen() {
@@ -135,6 +164,12 @@ final class FetcherSlot {
     }
 
     void tick(long nowNanos) {
+        if (state == State.FOLLOWING
+                && working
+                && nowNanos - workingSinceNanos > WORK_AT_MOST.toNanos()) {
+            unsubscribe(false);
+            takeInbox();
+        }
         if (state == State.ASKED && !working && nowNanos - askedNanos > ANSWER_WITHIN.toNanos()) {
             LOG.warn(
                     "{}: leader {} does not answer; trying again",
@@ -198,7 +233,7 @@ final class FetcherSlot {
 
     /** Called when the call has ended, and all its subscriptions with it. */
     void disconnected() {
-        afterWork.clear();
+        inbox.clear();
         if (state != State.PREPARING) {
             state = State.CLOSED;
         }
@@ -206,7 +241,7 @@ final class FetcherSlot {
 
     // Messages from the leader
 
-    private boolean isCurrent(long ofSubscription) {
+    private boolean isSubscribedAs(long ofSubscription) {
         return !released
                 && (state == State.ASKED || state == State.FOLLOWING)
                 && ofSubscription == subscription;
@@ -214,19 +249,52 @@ final class FetcherSlot {
 
     /** Handles a response or a run of entries. Its bytes are consumed afterwards. */
     void take(FetcherCall call, ReplicaPush push) {
-        if (working && !released) {
-            afterWork.add(() -> take(call, push));
-            return;
-        }
-        int bytes = push.entries().remaining();
-        if (isCurrent(push.header().getSubscription())) {
-            takeCurrent(push);
-        }
-        call.consumed(bytes);
+        inbox.add(new Pushed(call, push, push.entries().remaining()));
+        takeInbox();
     }
 
-    private void takeCurrent(ReplicaPush push) {
-        ReplicateResponse header = push.header();
+    void take(ReplicaMarks marks) {
+        inbox.add(new Marked(marks));
+        takeInbox();
+    }
+
+    /** Handles messages in their order, until one has to wait for the step in progress. */
+    private void takeInbox() {
+        while (!inbox.isEmpty()) {
+            Message next = inbox.element();
+            if (!isCurrent(next)) {
+                consume(inbox.remove());
+            } else if (working) {
+                return;
+            } else if (next instanceof Marked marked) {
+                inbox.remove();
+                takeMarks(marked);
+            } else if (isRun(next)) {
+                appendRuns();
+            } else {
+                consume(inbox.remove());
+                takeAnswer(((Pushed) next).push().header());
+            }
+        }
+    }
+
+    private boolean isCurrent(Message message) {
+        return message instanceof Marked marked
+                ? state == State.FOLLOWING && isSubscribedAs(marked.marks().getSubscription())
+                : isSubscribedAs(((Pushed) message).push().header().getSubscription());
+    }
+
+    private boolean isRun(Message message) {
+        return state == State.FOLLOWING && message instanceof Pushed pushed && pushed.bytes() > 0;
+    }
+
+    private static void consume(Message message) {
+        if (message instanceof Pushed pushed) {
+            pushed.call().consumed(pushed.bytes());
+        }
+    }
+
+    private void takeAnswer(ReplicateResponse header) {
         if (header.hasClosed()) {
             LOG.debug(
                     "{}: the leader ended the subscription: {}",
@@ -236,8 +304,6 @@ final class FetcherSlot {
             pause();
         } else if (header.hasOpened()) {
             opened(header.getOpened());
-        } else if (state == State.FOLLOWING && push.entries().hasRemaining()) {
-            append(push);
         }
     }
 
@@ -265,39 +331,65 @@ final class FetcherSlot {
         }
     }
 
-    private void append(ReplicaPush push) {
-        Next next =
-                guarded(
-                        () ->
-                                target.append(
-                                        SubscriptionTranslator.runOf(push.header()),
-                                        push.entries()));
-        if (next == Next.FOLLOW) {
-            opensInARow = 0;
-            backOff.reset();
+    /** Appends the runs that wait, with the marks between them, in one change of threads. */
+    private void appendRuns() {
+        List<Message> batch = new ArrayList<>();
+        long bytes = 0;
+        while (bytes < STEP_BYTES && !inbox.isEmpty() && joinsRuns(inbox.element())) {
+            Message next = inbox.remove();
+            batch.add(next);
+            bytes += next instanceof Pushed pushed ? pushed.bytes() : 0;
         }
-        proceed(next);
+        work(
+                fetcher.environment().appenders(),
+                () -> handOn(batch),
+                next -> {
+                    batch.forEach(FetcherSlot::consume);
+                    if (next == Next.FOLLOW) {
+                        opensInARow = 0;
+                        backOff.reset();
+                    }
+                    worked(next);
+                });
     }
 
-    void take(ReplicaMarks marks) {
-        if (working && !released) {
-            afterWork.add(() -> take(marks));
-            return;
-        }
-        if (state != State.FOLLOWING || !isCurrent(marks.getSubscription())) {
-            return;
-        }
-        Supplier<Next> handOn =
-                () -> {
-                    target.marks(marks.getSubscription(), SubscriptionTranslator.toModel(marks));
-                    return Next.FOLLOW;
-                };
-        if (marks.getLogStartOffset() > logStartOffset) {
-            logStartOffset = marks.getLogStartOffset();
-            elsewhere(handOn); // moving the log start waits for the disk
+    private boolean joinsRuns(Message message) {
+        return isCurrent(message)
+                && (message instanceof Marked marked ? !movesLogStart(marked) : isRun(message));
+    }
+
+    private void takeMarks(Marked marked) {
+        Supplier<Next> step = () -> handOn(List.of(marked));
+        if (movesLogStart(marked)) {
+            elsewhere(step);
         } else {
-            proceed(guarded(handOn));
+            proceed(guarded(step));
         }
+    }
+
+    /** Returns whether the marks may move the log start, which waits for the disk. */
+    private boolean movesLogStart(Marked marked) {
+        return marked.marks().getLogStartOffset() > target.vouched().logStartOffset();
+    }
+
+    /** Passes runs and marks to the replica, up to the first run that it refuses. On any thread. */
+    private Next handOn(List<Message> messages) {
+        for (Message message : messages) {
+            if (message instanceof Marked marked) {
+                target.marks(
+                        marked.marks().getSubscription(),
+                        SubscriptionTranslator.toModel(marked.marks()));
+            } else if (message instanceof Pushed pushed) {
+                Next next =
+                        target.append(
+                                SubscriptionTranslator.runOf(pushed.push().header()),
+                                pushed.push().entries());
+                if (next != Next.FOLLOW) {
+                    return next;
+                }
+            }
+        }
+        return Next.FOLLOW;
     }
 
     // Next steps
@@ -317,14 +409,17 @@ final class FetcherSlot {
     }
 
     private void elsewhere(Supplier<Next> step) {
+        work(fetcher.environment().blocking(), step, this::worked);
+    }
+
+    private void work(Executor threads, Supplier<Next> step, Consumer<Next> then) {
         working = true;
-        fetcher.environment()
-                .blocking()
-                .execute(
-                        () -> {
-                            Next next = guarded(step);
-                            fetcher.later(() -> worked(next));
-                        });
+        workingSinceNanos = fetcher.nanoTime();
+        threads.execute(
+                () -> {
+                    Next next = guarded(step);
+                    fetcher.later(() -> then.accept(next));
+                });
     }
 
     private void worked(Next next) {
@@ -332,14 +427,16 @@ final class FetcherSlot {
         if (released) {
             return;
         }
+        if (moving) {
+            fetcher.move(this);
+            return;
+        }
         if (state == State.CLOSED) {
-            begin(); // the call ended meanwhile
+            begin(); // the subscription ended meanwhile
         } else {
             proceed(next == Next.FOLLOW && state == State.ASKED ? Next.OPEN : next);
         }
-        while (!working && !afterWork.isEmpty()) {
-            afterWork.remove().run();
-        }
+        takeInbox();
         acknowledge();
     }
 
@@ -384,14 +481,14 @@ final class FetcherSlot {
     // Acknowledgements
 
     private void acknowledge() {
-        if (state == State.FOLLOWING && !working) {
+        if (state == State.FOLLOWING) {
             fetcher.call().ifPresent(call -> call.acknowledge(this));
         }
     }
 
     /** Returns the replica's current acknowledgement, unless the leader already has it. */
     Optional<SubscriptionAck> acknowledgement() {
-        if (released || state != State.FOLLOWING || working) {
+        if (released || state != State.FOLLOWING) {
             return Optional.empty();
         }
         Optional<Vouched> now = Optional.of(target.vouched());
@@ -412,7 +509,6 @@ final class FetcherSlot {
             unsubscribe(false);
         }
         released = true;
-        afterWork.forEach(Runnable::run); // drops the waiting messages and returns their credit
-        afterWork.clear();
+        takeInbox(); // drops the waiting messages and returns their credit
     }
 }

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Follower's side of the streams from one leader in one class of traffic. Keeps one call open while
  * there are replicas to follow. Reconnects after a pause when the call breaks or falls silent
- * (P12). Methods and targets run on its {@link StreamThread}, unless a comment says otherwise.
+ * (P12). Methods run on its {@link StreamThread}, unless a comment says otherwise.
  */
 final class ReplicaFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFetcher.class);
@@ -57,7 +57,7 @@ final class ReplicaFetcher {
         this.owner = owner;
         this.leaderId = leaderId;
         this.traffic = traffic;
-        this.thread = StreamThread.on(environment.appenders());
+        this.thread = StreamThread.on(environment.streams());
         this.backOff = new BackOff(environment.random(), FIRST_PAUSE, LONGEST_PAUSE);
     }
 
@@ -140,7 +140,8 @@ final class ReplicaFetcher {
         }
     }
 
-    private void move(FetcherSlot slot) {
+    /** Passes the replica of a slot to the stream of its present class of traffic. */
+    void move(FetcherSlot slot) {
         remove(slot);
         owner.follow(slot.target());
     }
@@ -236,7 +237,7 @@ final class ReplicaFetcher {
             if (slot.target().isOver()) {
                 remove(slot);
             } else if (slot.belongsElsewhere(now)) {
-                move(slot);
+                slot.moveSoon();
             } else {
                 slot.tick(now);
             }

@@ -7,6 +7,7 @@ import io.taffrail.broker.replication.OpenOutcome;
 import io.taffrail.broker.replication.ReplicaMarks;
 import io.taffrail.broker.replication.ReplicaSubscription;
 import io.taffrail.broker.replication.ReplicationSource;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ForkJoinPool;
 
 /**
  * Leadership over a real log with one follower, whose acknowledgements set the high watermark.
@@ -27,6 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
  */
 final class LogSource implements ReplicationSource {
     private final PartitionLog log;
+    private final LogQueues queues = new LogQueues(ForkJoinPool.commonPool());
     private final int leaderEpoch;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private final List<FollowerOpen> opens = new CopyOnWriteArrayList<>();
@@ -112,6 +115,11 @@ final class LogSource implements ReplicationSource {
     @Override
     public TopicPartition partition() {
         return log.partition();
+    }
+
+    @Override
+    public LogQueues queues() {
+        return queues;
     }
 
     @Override

@@ -264,8 +264,7 @@ final class LogTarget implements ReplicationTarget, LogListener {
 
     @Override
     public Vouched vouched() {
-        return alone(
-                () -> new Vouched(subscription, log.durableEndOffset(), log.logStartOffset(), 0));
+        return new Vouched(subscription, log.durableEndOffset(), log.logStartOffset(), 0);
     }
 
     @Override

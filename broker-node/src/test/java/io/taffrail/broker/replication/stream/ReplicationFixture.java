@@ -91,6 +91,7 @@ final class ReplicationFixture implements AutoCloseable {
                                 throttle,
                                 threads,
                                 threads,
+                                threads,
                                 timer,
                                 Clock.SYSTEM,
                                 new Random(7)),

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Fence around the changes that one role makes to a log. Closing it does not wait, because a change
+ * may hang. The next role must wait for {@link #whenQuiet} instead (P1). Thread-safe.
+ */
+final class RoleFence {
+    private final CompletableFuture<Void> quiet = new CompletableFuture<>();
+    private int changes; // in progress; guarded by this
+    private volatile boolean closed;
+
+    /** Returns whether a change may begin. If so, the caller must call {@link #exit} after it. */
+    synchronized boolean enter() {
+        if (closed) {
+            return false;
+        }
+        changes++;
+        return true;
+    }
+
+    void exit() {
+        synchronized (this) {
+            changes--;
+        }
+        review();
+    }
+
+    /** Lets no more changes begin. */
+    void close() {
+        closed = true;
+        review();
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Returns a future that completes when the fence is closed and its last change has ended. */
+    CompletableFuture<Void> whenQuiet() {
+        return quiet;
+    }
+
+    private void review() {
+        if (closed && isIdle()) {
+            quiet.complete(null);
+        }
+    }
+
+    private synchronized boolean isIdle() {
+        return changes == 0;
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.stream;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Turns of a stream's slots to read on other threads. A turn lasts until its result is delivered,
+ * which limits the memory of the stream. A read that takes long loses its turn, so that a log that
+ * hangs does not stop the other slots. Belongs to the stream's thread.
+ */
+final class ReadTurns {
+    private static final Duration PATIENCE = Duration.ofMillis(250);
+
+    private final int atOnce;
+    private final ServerStream<?, ?> stream;
+    private final Consumer<SlotPump.Slot> wake;
+    private final Set<SlotPump.Slot> waiting = new LinkedHashSet<>();
+    private final Set<SlotPump.Slot> invited = new HashSet<>(); // may read in their next step
+    private final List<Turn> taken = new ArrayList<>();
+    private boolean watching;
+
+    ReadTurns(int atOnce, ServerStream<?, ?> stream, Consumer<SlotPump.Slot> wake) {
+        this.atOnce = atOnce;
+        this.stream = stream;
+        this.wake = wake;
+    }
+
+    /** Turn of one read. */
+    final class Turn {
+        private boolean reading = true;
+
+        /** Called when the read has returned, and its result waits for the receiver. */
+        void returned() {
+            reading = false;
+        }
+
+        /** Passes the turn to the slot that has waited longest. */
+        void end() {
+            taken.remove(this);
+            invite();
+        }
+    }
+
+    /** Returns whether the slot may take a turn now. If not, it is woken when it may. */
+    boolean isFreeFor(SlotPump.Slot slot) {
+        if (invited.contains(slot) || hasRoom()) {
+            return true;
+        }
+        waiting.add(slot);
+        watch();
+        return false;
+    }
+
+    Turn take(SlotPump.Slot slot) {
+        Turn turn = new Turn();
+        invited.remove(slot);
+        taken.add(turn);
+        watch();
+        return turn;
+    }
+
+    /** Called after a step of the slot. Passes on a turn that it did not take. */
+    void stepped(SlotPump.Slot slot) {
+        if (invited.remove(slot)) {
+            invite();
+        }
+    }
+
+    void forget(SlotPump.Slot slot) {
+        waiting.remove(slot);
+        stepped(slot);
+    }
+
+    int waitingSlots() {
+        return waiting.size();
+    }
+
+    private boolean hasRoom() {
+        return taken.size() + invited.size() < atOnce;
+    }
+
+    private void invite() {
+        while (hasRoom() && !waiting.isEmpty()) {
+            SlotPump.Slot next = waiting.iterator().next();
+            waiting.remove(next);
+            invited.add(next);
+            wake.accept(next);
+        }
+    }
+
+    /** Ends the present turns after {@link #PATIENCE} if their reads have not returned by then. */
+    private void watch() {
+        if (watching || waiting.isEmpty() || taken.stream().noneMatch(turn -> turn.reading)) {
+            return;
+        }
+        watching = true;
+        List<Turn> present = List.copyOf(taken);
+        stream.after(
+                PATIENCE,
+                () -> {
+                    watching = false;
+                    present.stream().filter(turn -> turn.reading).forEach(Turn::end);
+                    watch();
+                });
+    }
+}
