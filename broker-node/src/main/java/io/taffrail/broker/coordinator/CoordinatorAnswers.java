@@ -12,19 +12,14 @@ import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DeleteGroupResponse;
 import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.broker.coordinator.CommitChecks.Checked;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Progress;
 import io.taffrail.broker.group.Reply;
-import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
-import io.taffrail.model.TopicId;
 import io.taffrail.model.access.NamePattern;
-import io.taffrail.model.cluster.MetadataImage;
-import io.taffrail.model.cluster.TopicImage;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -37,13 +32,13 @@ import java.util.concurrent.CompletableFuture;
  * another one. All futures fail with a {@link io.grpc.StatusRuntimeException}. Thread-safe.
  */
 final class CoordinatorAnswers {
-    private static final Duration CONFIRMATION = Duration.ofSeconds(1);
+
     private static final com.google.rpc.Status OK = com.google.rpc.Status.getDefaultInstance();
 
-    private final ClusterView cluster;
+    private final CommitChecks checks;
 
-    CoordinatorAnswers(ClusterView cluster) {
-        this.cluster = cluster;
+    CoordinatorAnswers(CommitChecks checks) {
+        this.checks = checks;
     }
 
     CompletableFuture<AskCoordinatorResponse> answer(
@@ -91,92 +86,39 @@ final class CoordinatorAnswers {
 
     private CompletableFuture<CommitResponse> commit(
             GroupCoordinator coordinator, CommitRequest request, Optional<String> principal) {
-        MetadataImage image = cluster.image();
-        if (request.getPositionsList().stream().allMatch(each -> isKnown(each, image))) {
-            return commit(coordinator, request, principal, image, unknownTopic());
-        }
-        return cluster.confirmed(CONFIRMATION)
+        return checks.check(request.getPositionsList())
                 .thenCompose(
-                        confirmed ->
-                                commit(
-                                        coordinator,
-                                        request,
-                                        principal,
-                                        cluster.image(),
-                                        confirmed.isPresent() ? unknownTopic() : unconfirmed()));
+                        checked -> commit(coordinator, request.getGroupId(), checked, principal));
     }
 
-    /**
-     * Returns whether a position can be committed with this metadata. With a grant, the group
-     * itself knows the partition.
-     */
-    private static boolean isKnown(GroupPosition position, MetadataImage image) {
-        return position.getGrant() != 0
-                || topic(position, image)
-                        .flatMap(topic -> topic.partition(position.getPartition()))
-                        .isPresent();
-    }
-
-    private static Optional<TopicImage> topic(GroupPosition position, MetadataImage image) {
-        return position.getTopicId().isEmpty()
-                ? image.topic(position.getTopic())
-                : image.topic(TopicId.parse(position.getTopicId()));
-    }
-
-    private static LogFailure unknownTopic() {
-        return LogFailure.of(LogError.UNKNOWN_TOPIC, "the topic or partition does not exist");
-    }
-
-    private static LogFailure unconfirmed() {
-        return LogFailure.of(
-                LogError.LEADER_UNKNOWN,
-                "the coordinator does not know the topic, and no controller answers");
-    }
-
-    /** Commits the known positions. The others fail with {@code otherwise}. */
     private static CompletableFuture<CommitResponse> commit(
             GroupCoordinator coordinator,
-            CommitRequest request,
-            Optional<String> principal,
-            MetadataImage image,
-            LogFailure otherwise) {
-        List<Progress> known = new ArrayList<>();
-        for (GroupPosition position : request.getPositionsList()) {
-            if (isKnown(position, image)) {
-                known.add(withTopicId(position, image));
+            String groupId,
+            List<Checked> checked,
+            Optional<String> principal) {
+        List<Progress> positions = new ArrayList<>();
+        for (Checked each : checked) {
+            if (each instanceof Checked.Passed passed) {
+                positions.add(passed.progress());
             }
         }
         return coordinator
-                .ask(new Event.Commit(request.getGroupId(), known, principal))
+                .ask(new Event.Commit(groupId, positions, principal))
                 .thenCompose(CoordinatorAnswers::orFail)
-                .thenApply(
-                        reply -> {
-                            var results = ((Reply.Committed) reply).results().iterator();
-                            CommitResponse.Builder response = CommitResponse.newBuilder();
-                            for (GroupPosition position : request.getPositionsList()) {
-                                Optional<LogFailure> result =
-                                        isKnown(position, image)
-                                                ? results.next()
-                                                : Optional.of(otherwise);
-                                response.addResults(
-                                        result.map(StatusTranslator::toStatus).orElse(OK));
-                            }
-                            return response.build();
-                        });
+                .thenApply(reply -> response(checked, (Reply.Committed) reply));
     }
 
-    private static Progress withTopicId(GroupPosition position, MetadataImage image) {
-        return GroupTranslator.toModel(
-                position.getTopicId().isEmpty()
-                        ? position.toBuilder()
-                                .setTopicId(
-                                        topic(position, image)
-                                                .orElseThrow()
-                                                .topic()
-                                                .topicId()
-                                                .toString())
-                                .build()
-                        : position);
+    private static CommitResponse response(List<Checked> checked, Reply.Committed reply) {
+        var decided = reply.results().iterator();
+        CommitResponse.Builder response = CommitResponse.newBuilder();
+        for (Checked each : checked) {
+            Optional<LogFailure> result =
+                    each instanceof Checked.Refused refused
+                            ? Optional.of(refused.why())
+                            : decided.next();
+            response.addResults(result.map(StatusTranslator::toStatus).orElse(OK));
+        }
+        return response.build();
     }
 
     private static CompletableFuture<Reply> orFail(Reply reply) {

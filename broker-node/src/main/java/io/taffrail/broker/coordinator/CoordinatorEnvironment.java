@@ -14,6 +14,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param thread one thread that runs all coordinators
  * @param readers threads that may wait for the disk
  * @param starts finds the offsets at which groups start
+ * @param views finds what the logs hold around positions
  * @param counts counts events for metrics
  */
 record CoordinatorEnvironment(
@@ -22,6 +23,7 @@ record CoordinatorEnvironment(
         CoordinatorTime time,
         ClusterView cluster,
         StartOffsets starts,
+        LogViews views,
         GroupCounts counts,
         GroupTimeouts timeouts,
         CoordinatorRules rules) {

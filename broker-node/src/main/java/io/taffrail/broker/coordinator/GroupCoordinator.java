@@ -72,6 +72,7 @@ final class GroupCoordinator {
     private final Deque<Task> waiting = new ArrayDeque<>();
     private final Outbox outbox = new Outbox();
     private final Map<Long, MemberStream> streams = new HashMap<>();
+    private final PositionReview review;
     private Subscription progress = () -> {};
     private CoordinatorState state;
     private long endOffset;
@@ -99,6 +100,7 @@ final class GroupCoordinator {
         this.endOffset = endOffset;
         this.environment = environment;
         this.time = environment.time().fork();
+        this.review = new PositionReview(state, environment, this::add);
     }
 
     /** Begins to follow the high watermark. Called once, on the coordinators' thread. */
@@ -260,8 +262,11 @@ final class GroupCoordinator {
         if (writing) {
             return; // time stands still, because members get no heartbeats meanwhile (G13)
         }
-        refused = false;
         long nowMs = time.ms();
+        if (!refused && waiting.size() < MAX_EVENTS) { // else corrections would pile up
+            review.tick(state, nowMs);
+        }
+        refused = false;
         outbox.expire(nowMs);
         if (!waiting.isEmpty() || !state.rosters().isEmpty() || nowMs >= state.cleanUpMs()) {
             add(new Event.Tick());
@@ -359,6 +364,7 @@ final class GroupCoordinator {
     }
 
     private void accept(List<Task> tasks, Decision decision, Moment now) {
+        review.decided(state.table(), decision);
         state = decision.next();
         count(decision);
         decision.messages().forEach(message -> outbox.add(endOffset, () -> send(message)));

@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
-import io.taffrail.broker.group.Claim;
+import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.PartitionId;
-import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 
 /** Figures of the groups that this broker coordinates, for metrics. Thread-safe. */
 public final class GroupFigures {
@@ -25,6 +22,13 @@ public final class GroupFigures {
 
     /** Maximum number of partitions whose leaders are asked. */
     private static final int ASKED = 10_000;
+
+    private static final Comparator<Lag> LARGEST_FIRST =
+            Comparator.comparingLong(Lag::records)
+                    .reversed()
+                    .thenComparing(Lag::groupId)
+                    .thenComparing(Lag::topic)
+                    .thenComparing(Lag::partition);
 
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private final GroupCoordinators coordinators;
@@ -45,6 +49,8 @@ public final class GroupFigures {
 
     /** Committed offset of a group in a partition. */
     private record Committed(String groupId, String topic, PartitionId partition, long offset) {}
+
+    private record Measured(Committed committed, Lag lag) {}
 
     GroupFigures(GroupCoordinators coordinators, LeaderQueries leaders, GroupCounts counts) {
         this.coordinators = coordinators;
@@ -86,82 +92,91 @@ public final class GroupFigures {
     private CompletableFuture<Snapshot> collect(List<CoordinatorState> states) {
         int groups = 0;
         int members = 0;
-        List<Committed> committed = new ArrayList<>();
+        int positions = 0;
+        List<Committed> asked = new ArrayList<>();
         for (CoordinatorState state : states) {
             for (String groupId : state.table().groupIds()) {
                 groups += state.table().group(groupId).isPresent() ? 1 : 0;
                 members += state.roster(groupId).members().size();
-                state.table()
-                        .claims(groupId)
-                        .forEach(
-                                (partition, claim) ->
-                                        add(state, groupId, partition, claim, committed));
+                List<Committed> committed = committed(state, groupId);
+                positions += committed.size();
+                committed.stream().limit((long) ASKED - asked.size()).forEach(asked::add);
             }
         }
-        int total = committed.size();
-        Snapshot withoutLag = new Snapshot(groups, members, List.of(), total);
-        return lags(committed.subList(0, Math.min(total, ASKED)))
+        Snapshot counted = new Snapshot(groups, members, List.of(), positions);
+        return lags(asked)
                 .thenApply(
                         lags ->
                                 new Snapshot(
-                                        withoutLag.groups(),
-                                        withoutLag.members(),
+                                        counted.groups(),
+                                        counted.members(),
                                         lags,
-                                        total - lags.size()));
+                                        counted.unlisted() - lags.size()));
     }
 
-    private static void add(
-            CoordinatorState state,
-            String groupId,
-            PartitionId partition,
-            Claim claim,
-            List<Committed> committed) {
-        Optional<TopicImage> topic = state.metadata().topic(partition.topicId());
-        if (topic.isPresent() && claim.hasPosition()) {
-            committed.add(
-                    new Committed(
-                            groupId,
-                            topic.get().topic().name(),
-                            partition,
-                            claim.position().offset()));
+    private static List<Committed> committed(CoordinatorState state, String groupId) {
+        List<Committed> committed = new ArrayList<>();
+        for (var claim : state.table().claims(groupId).entrySet()) {
+            Optional<TopicImage> topic = state.metadata().topic(claim.getKey().topicId());
+            if (topic.isPresent() && claim.getValue().hasPosition()) {
+                committed.add(
+                        new Committed(
+                                groupId,
+                                topic.get().topic().name(),
+                                claim.getKey(),
+                                claim.getValue().position().offset()));
+            }
         }
+        return committed;
     }
 
+    /**
+     * Selects partitions by the ends of their logs, so that leaders read their disks only for the
+     * listed ones.
+     */
     private CompletableFuture<List<Lag>> lags(List<Committed> committed) {
-        Map<TopicId, Map<Integer, List<OffsetQuery>>> queries = new HashMap<>();
-        for (Committed each : committed) {
-            queries.computeIfAbsent(each.partition().topicId(), none -> new TreeMap<>())
-                    .put(each.partition().partition(), List.of(StartOffsets.LATEST));
-        }
-        Map<TopicId, CompletableFuture<Map<Integer, List<OffsetResult>>>> ends = new HashMap<>();
-        queries.forEach((topicId, each) -> ends.put(topicId, leaders.ask(topicId, each)));
-        return CompletableFuture.allOf(ends.values().toArray(new CompletableFuture<?>[0]))
-                .thenApply(
-                        all ->
-                                committed.stream()
-                                        .flatMap(each -> lag(each, ends).stream())
-                                        .sorted(
-                                                Comparator.comparingLong(Lag::records)
-                                                        .reversed()
-                                                        .thenComparing(Lag::groupId)
-                                                        .thenComparing(Lag::topic)
-                                                        .thenComparing(Lag::partition))
-                                        .limit(LISTED)
-                                        .toList());
+        return largest(committed, each -> Question.earliest(each.partition()))
+                .thenApply(listed -> listed.stream().map(Measured::committed).toList())
+                .thenCompose(
+                        listed ->
+                                largest(
+                                        listed,
+                                        each -> Question.record(each.partition(), each.offset())))
+                .thenApply(listed -> listed.stream().map(Measured::lag).toList());
     }
 
-    private static Optional<Lag> lag(
-            Committed committed,
-            Map<TopicId, CompletableFuture<Map<Integer, List<OffsetResult>>>> ends) {
-        int partition = committed.partition().partition();
-        OffsetResult end = ends.get(committed.partition().topicId()).join().get(partition).get(0);
-        return end.hasError()
-                ? Optional.empty()
-                : Optional.of(
-                        new Lag(
-                                committed.groupId(),
-                                committed.topic(),
-                                partition,
-                                Math.max(0, end.getPosition().getOffset() - committed.offset())));
+    private CompletableFuture<List<Measured>> largest(
+            List<Committed> committed, Function<Committed, Question> next) {
+        List<Question> questions = new ArrayList<>();
+        for (Committed each : committed) {
+            questions.addAll(List.of(Question.latest(each.partition()), next.apply(each)));
+        }
+        return leaders.ask(questions).thenApply(results -> largest(committed, next, results));
+    }
+
+    private static List<Measured> largest(
+            List<Committed> committed,
+            Function<Committed, Question> next,
+            Map<Question, OffsetResult> results) {
+        List<Measured> measured = new ArrayList<>();
+        for (Committed each : committed) {
+            OffsetResult latest = results.get(Question.latest(each.partition()));
+            if (!latest.hasError()) {
+                long records =
+                        GroupLag.records(each.offset(), latest, results.get(next.apply(each)));
+                measured.add(
+                        new Measured(
+                                each,
+                                new Lag(
+                                        each.groupId(),
+                                        each.topic(),
+                                        each.partition().partition(),
+                                        records)));
+            }
+        }
+        return measured.stream()
+                .sorted(Comparator.comparing(Measured::lag, LARGEST_FIRST))
+                .limit(LISTED)
+                .toList();
     }
 }

@@ -5,14 +5,12 @@ import com.google.protobuf.Duration;
 import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.GroupPosition;
-import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.model.Clock;
-import io.taffrail.model.TopicId;
-import java.util.HashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** Lag of groups, as the leaders of their partitions know it. Thread-safe. */
@@ -27,54 +25,55 @@ final class GroupLag {
 
     /** Completes with the description and the lag of the partitions whose leaders answer. */
     CompletableFuture<DescribeGroupResponse> addTo(DescribeGroupResponse described) {
-        Map<String, Map<Integer, List<OffsetQuery>>> queries = new HashMap<>();
+        List<Question> questions = new ArrayList<>();
         for (GroupPartition partition : described.getPartitionsList()) {
-            GroupPosition position = partition.getPosition();
-            if (position.hasPosition()) {
-                long committed = position.getPosition().getOffset();
-                queries.computeIfAbsent(position.getTopicId(), none -> new TreeMap<>())
-                        .put(
-                                position.getPartition(),
-                                List.of(
-                                        StartOffsets.LATEST,
-                                        OffsetQuery.newBuilder().setOffset(committed).build()));
+            if (partition.getPosition().hasPosition()) {
+                Question next = nextRecord(partition.getPosition());
+                questions.addAll(List.of(Question.latest(next.partition()), next));
             }
         }
-        Map<String, CompletableFuture<Map<Integer, List<OffsetResult>>>> answers = new HashMap<>();
-        queries.forEach(
-                (topicId, each) -> answers.put(topicId, leaders.ask(TopicId.parse(topicId), each)));
-        return CompletableFuture.allOf(answers.values().toArray(new CompletableFuture<?>[0]))
+        return leaders.ask(questions)
                 .thenApply(
-                        all -> {
+                        results -> {
                             DescribeGroupResponse.Builder response = described.toBuilder();
-                            for (GroupPartition.Builder partition :
-                                    response.getPartitionsBuilderList()) {
-                                GroupPosition position = partition.getPosition();
-                                if (position.hasPosition()) {
-                                    add(
-                                            partition,
-                                            answers.get(position.getTopicId())
-                                                    .join()
-                                                    .get(position.getPartition()));
-                                }
-                            }
+                            response.getPartitionsBuilderList()
+                                    .forEach(partition -> add(partition, results));
                             return response.build();
                         });
     }
 
+    private static Question nextRecord(GroupPosition position) {
+        return Question.record(
+                GroupTranslator.toModel(position).partition(), position.getPosition().getOffset());
+    }
+
     /**
-     * Adds the lag of a partition.
+     * Returns the number of offsets from the first record that a group can still read to the end.
      *
-     * @param answers latest offset, and the first record that is not committed by the group
+     * @param latest end of the log
+     * @param next place before which the group finds no record. Without a position, none is left
      */
-    private void add(GroupPartition.Builder partition, List<OffsetResult> answers) {
-        OffsetResult latest = answers.get(0);
-        OffsetResult next = answers.get(1);
+    static long records(long committed, OffsetResult latest, OffsetResult next) {
+        if (!next.hasError() && !next.hasPosition()) {
+            return 0;
+        }
+        long from =
+                next.hasError() ? committed : Math.max(committed, next.getPosition().getOffset());
+        return Math.max(0, latest.getPosition().getOffset() - from);
+    }
+
+    private void add(GroupPartition.Builder partition, Map<Question, OffsetResult> results) {
+        GroupPosition position = partition.getPosition();
+        if (!position.hasPosition()) {
+            return;
+        }
+        Question asked = nextRecord(position);
+        OffsetResult latest = results.get(Question.latest(asked.partition()));
+        OffsetResult next = results.get(asked);
         if (latest.hasError()) {
             return;
         }
-        long committed = partition.getPosition().getPosition().getOffset();
-        long records = Math.max(0, latest.getPosition().getOffset() - committed);
+        long records = records(position.getPosition().getOffset(), latest, next);
         partition.setLagRecords(records);
         if (records == 0) {
             partition.setLagTime(Duration.getDefaultInstance());

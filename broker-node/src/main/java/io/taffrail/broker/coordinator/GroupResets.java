@@ -16,8 +16,10 @@ import io.taffrail.api.v1.ResetGroupOffsetsRequest;
 import io.taffrail.api.v1.ResetGroupOffsetsResponse;
 import io.taffrail.api.v1.ResetResult;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.coordinator.LogViews.Lookup;
 import io.taffrail.broker.coordinator.StartOffsets.Found;
 import io.taffrail.broker.group.GroupStart;
+import io.taffrail.broker.group.LogView;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.MissingTopic;
@@ -47,12 +49,19 @@ final class GroupResets {
 
     private final GroupRouter router;
     private final StartOffsets offsets;
+    private final LogViews views;
     private final ClusterView cluster;
     private final Clock clock;
 
-    GroupResets(GroupRouter router, StartOffsets offsets, ClusterView cluster, Clock clock) {
+    GroupResets(
+            GroupRouter router,
+            StartOffsets offsets,
+            LogViews views,
+            ClusterView cluster,
+            Clock clock) {
         this.router = router;
         this.offsets = offsets;
+        this.views = views;
         this.cluster = cluster;
         this.clock = clock;
     }
@@ -65,6 +74,7 @@ final class GroupResets {
         }
         return selected(request)
                 .thenCompose(selected -> targets(request, selected))
+                .thenCompose(targets -> withEpochs(request.getTo(), targets))
                 .thenCompose(targets -> apply(request, targets));
     }
 
@@ -222,14 +232,44 @@ final class GroupResets {
         }
         return new Found.Failed(
                 StatusTranslator.toStatus(
-                        LogFailure.of(
-                                        LogError.OFFSET_OUT_OF_RANGE,
-                                        "the log has the offsets %d to %d"
-                                                .formatted(
-                                                        first.position().offset(),
-                                                        last.position().offset()))
-                                .with("log_start_offset", first.position().offset())
-                                .with("high_watermark", last.position().offset())));
+                        LogView.outOfRange(first.position().offset(), last.position().offset())));
+    }
+
+    /**
+     * Adds the epochs to offsets that no leader has named, so that readers notice a later
+     * truncation (G16).
+     */
+    private CompletableFuture<Map<PartitionId, Found>> withEpochs(
+            StartPosition to, Map<PartitionId, Found> targets) {
+        List<Lookup> lookups = new ArrayList<>();
+        targets.forEach(
+                (partition, target) -> {
+                    if (target instanceof Found.At at
+                            && (to.hasPosition() || to.hasLastRecords())) {
+                        lookups.add(new Lookup(partition, at.position(), true));
+                    }
+                });
+        return views.find(lookups)
+                .thenApply(
+                        found -> {
+                            lookups.forEach(
+                                    each -> targets.put(each.partition(), withEpoch(each, found)));
+                            return targets;
+                        });
+    }
+
+    private static Found withEpoch(Lookup target, Map<Lookup, LogView> found) {
+        LogView view = found.get(target);
+        Optional<LogFailure> refusal =
+                view == null
+                        ? Optional.of(
+                                LogFailure.of(
+                                        LogError.LEADER_UNKNOWN,
+                                        "the leader did not confirm the position; try again"))
+                        : view.refusal(target.position());
+        return refusal.isPresent()
+                ? new Found.Failed(StatusTranslator.toStatus(refusal.get()))
+                : new Found.At(view.withEpoch(target.position()));
     }
 
     // The change

@@ -68,6 +68,7 @@ public final class GroupService {
         LeaderQueries leaders =
                 new LeaderQueries(cluster, environment.listOffsets(), environment.timer());
         StartOffsets offsets = new StartOffsets(leaders);
+        LogViews views = new LogViews(leaders, cluster);
         GroupTopic topic = new GroupTopic(cluster, environment.controller(), environment.clock());
         GroupCounts counts = new GroupCounts();
         coordinators =
@@ -82,11 +83,12 @@ public final class GroupService {
                                         environment.clock(), environment.retentionClock()),
                                 cluster,
                                 offsets,
+                                views,
                                 counts,
                                 GroupTimeouts.DEFAULT,
                                 environment.rules()));
         figures = new GroupFigures(coordinators, leaders, counts);
-        CoordinatorAnswers answers = new CoordinatorAnswers(cluster);
+        CoordinatorAnswers answers = new CoordinatorAnswers(new CommitChecks(cluster, views));
         router =
                 new GroupRouter(
                         topic,
@@ -100,7 +102,7 @@ public final class GroupService {
                         router,
                         topic,
                         new GroupLag(leaders, environment.clock()),
-                        new GroupResets(router, offsets, cluster, environment.clock()),
+                        new GroupResets(router, offsets, views, cluster, environment.clock()),
                         environment.workers(),
                         environment.timer());
         internal =

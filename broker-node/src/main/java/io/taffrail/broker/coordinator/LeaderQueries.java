@@ -2,27 +2,29 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
-import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 
 /**
@@ -35,9 +37,39 @@ final class LeaderQueries {
 
     private static final int NO_LEADER = -1;
 
+    /**
+     * Maximum number of queries in one request, far below the limit of ListOffsets to save memory.
+     */
+    private static final int MAX_QUERIES = 1_000;
+
+    private static final OffsetQuery EARLIEST =
+            OffsetQuery.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST).build();
+    private static final OffsetQuery LATEST =
+            OffsetQuery.newBuilder().setAnchor(Anchor.ANCHOR_LATEST).build();
+
     private final ClusterView cluster;
     private final Function<ListOffsetsRequest, CompletableFuture<ListOffsetsResponse>> listOffsets;
     private final ScheduledExecutorService timer;
+
+    /**
+     * Question about a partition.
+     *
+     * @param query query without the names of topic and partition
+     */
+    record Question(PartitionId partition, OffsetQuery query) {
+        static Question earliest(PartitionId partition) {
+            return new Question(partition, EARLIEST);
+        }
+
+        static Question latest(PartitionId partition) {
+            return new Question(partition, LATEST);
+        }
+
+        /** Asks for the first record at an offset or after it. The leader reads its disk. */
+        static Question record(PartitionId partition, long offset) {
+            return new Question(partition, OffsetQuery.newBuilder().setOffset(offset).build());
+        }
+    }
 
     LeaderQueries(
             ClusterView cluster,
@@ -49,106 +81,90 @@ final class LeaderQueries {
     }
 
     /**
-     * Asks about partitions of a topic. Completes with a result for each query, which has an error
-     * if the leader did not answer. Never fails.
-     *
-     * @param queries queries for each partition, whose names of topic and partition are missing
+     * Asks the leaders, who answer in the order of the list. Equal questions are asked once.
+     * Completes with a result for each question, which has an error if the leader did not answer.
+     * Never fails.
      */
-    CompletableFuture<Map<Integer, List<OffsetResult>>> ask(
-            TopicId topicId, Map<Integer, List<OffsetQuery>> queries) {
-        Optional<TopicImage> topic = cluster.image().topic(topicId);
-        if (topic.isEmpty()) {
-            return CompletableFuture.completedFuture(
-                    failed(queries, LogError.UNKNOWN_TOPIC, "there is no topic " + topicId));
+    CompletableFuture<Map<Question, OffsetResult>> ask(List<Question> questions) {
+        MetadataImage image = cluster.image();
+        Map<Question, OffsetResult> results = new ConcurrentHashMap<>();
+        Map<Integer, List<Question>> byLeader = new TreeMap<>();
+        for (Question question : new LinkedHashSet<>(questions)) {
+            TopicId topicId = question.partition().topicId();
+            if (image.topic(topicId).isEmpty()) {
+                results.put(
+                        question, failed(LogError.UNKNOWN_TOPIC, "there is no topic " + topicId));
+                continue;
+            }
+            int leader =
+                    image.partition(topicId, question.partition().partition())
+                            .map(entry -> entry.leader().orElse(NO_LEADER))
+                            .orElse(NO_LEADER);
+            byLeader.computeIfAbsent(leader, none -> new ArrayList<>()).add(question);
         }
-        List<CompletableFuture<Map<Integer, List<OffsetResult>>>> answers = new ArrayList<>();
-        byLeader(topic.get(), queries)
-                .values()
-                .forEach(led -> answers.add(askLeader(topic.get(), led)));
-        return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
-                .thenApply(
-                        all -> {
-                            Map<Integer, List<OffsetResult>> results = new HashMap<>();
-                            answers.forEach(answer -> results.putAll(answer.join()));
-                            return results;
-                        });
+        return CompletableFuture.allOf(
+                        byLeader.values().stream()
+                                .map(led -> askLeader(image, led, results))
+                                .toArray(CompletableFuture<?>[]::new))
+                .thenApply(all -> results);
     }
 
-    private static Map<Integer, Map<Integer, List<OffsetQuery>>> byLeader(
-            TopicImage topic, Map<Integer, List<OffsetQuery>> queries) {
-        Map<Integer, Map<Integer, List<OffsetQuery>>> byLeader = new TreeMap<>();
-        queries.forEach(
-                (partition, each) -> {
-                    int leader =
-                            topic.partition(partition)
-                                    .map(entry -> entry.leader().orElse(NO_LEADER))
-                                    .orElse(NO_LEADER);
-                    byLeader.computeIfAbsent(leader, none -> new TreeMap<>()).put(partition, each);
+    private static OffsetResult failed(LogError error, String message) {
+        return OffsetResult.newBuilder()
+                .setError(StatusTranslator.toStatus(LogFailure.of(error, message)))
+                .build();
+    }
+
+    /** Sends one request after the other, until the leader fails to answer. */
+    private CompletableFuture<Void> askLeader(
+            MetadataImage image, List<Question> questions, Map<Question, OffsetResult> results) {
+        CompletableFuture<Void> asked = CompletableFuture.completedFuture(null);
+        for (int from = 0; from < questions.size(); from += MAX_QUERIES) {
+            List<Question> part =
+                    questions.subList(from, Math.min(questions.size(), from + MAX_QUERIES));
+            asked =
+                    asked.thenCompose(before -> send(image, part))
+                            .thenAccept(
+                                    response -> {
+                                        for (int i = 0; i < part.size(); i++) {
+                                            results.put(part.get(i), response.getResults(i));
+                                        }
+                                    });
+        }
+        return asked.exceptionally(
+                thrown -> {
+                    OffsetResult silent =
+                            failed(
+                                    LogError.LEADER_UNKNOWN,
+                                    "the leader did not answer: " + thrown.getCause().getMessage());
+                    questions.forEach(question -> results.putIfAbsent(question, silent));
+                    return null;
                 });
-        return byLeader;
     }
 
-    private static Map<Integer, List<OffsetResult>> failed(
-            Map<Integer, List<OffsetQuery>> queries, LogError error, String message) {
-        OffsetResult result =
-                OffsetResult.newBuilder()
-                        .setError(StatusTranslator.toStatus(LogFailure.of(error, message)))
-                        .build();
-        Map<Integer, List<OffsetResult>> failed = new HashMap<>();
-        queries.forEach(
-                (partition, each) ->
-                        failed.put(partition, Collections.nCopies(each.size(), result)));
-        return failed;
-    }
-
-    private CompletableFuture<Map<Integer, List<OffsetResult>>> askLeader(
-            TopicImage topic, Map<Integer, List<OffsetQuery>> queries) {
+    private CompletableFuture<ListOffsetsResponse> send(
+            MetadataImage image, List<Question> questions) {
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
-        queries.forEach(
-                (partition, each) ->
-                        each.forEach(
-                                query ->
-                                        request.addQueries(
-                                                query.toBuilder()
-                                                        .setTopic(topic.topic().name())
-                                                        .setTopicId(
-                                                                topic.topic().topicId().toString())
-                                                        .setPartition(partition))));
-        CompletableFuture<Map<Integer, List<OffsetResult>>> answer =
-                listOffsets
-                        .apply(request.build())
-                        .thenApply(response -> results(queries, response))
-                        .exceptionally(
-                                thrown ->
-                                        failed(
-                                                queries,
-                                                LogError.LEADER_UNKNOWN,
-                                                "the leader did not answer: " + thrown));
+        for (Question question : questions) {
+            TopicId topicId = question.partition().topicId();
+            request.addQueries(
+                    question.query().toBuilder()
+                            .setTopic(image.topic(topicId).orElseThrow().topic().name())
+                            .setTopicId(topicId.toString())
+                            .setPartition(question.partition().partition()));
+        }
+        CompletableFuture<ListOffsetsResponse> answer = listOffsets.apply(request.build()).copy();
         if (!answer.isDone()) {
             Future<?> late =
                     timer.schedule(
                             () ->
-                                    answer.complete(
-                                            failed(
-                                                    queries,
-                                                    LogError.LEADER_UNKNOWN,
-                                                    "the leader did not answer in time")),
+                                    answer.completeExceptionally(
+                                            new TimeoutException(
+                                                    AT_MOST.toSeconds() + " s have passed")),
                             AT_MOST.toMillis(),
                             TimeUnit.MILLISECONDS);
             var unused = answer.thenRun(() -> late.cancel(false));
         }
         return answer;
-    }
-
-    private static Map<Integer, List<OffsetResult>> results(
-            Map<Integer, List<OffsetQuery>> queries, ListOffsetsResponse response) {
-        Map<Integer, List<OffsetResult>> results = new HashMap<>();
-        int from = 0;
-        for (Map.Entry<Integer, List<OffsetQuery>> each : queries.entrySet()) {
-            int to = from + each.getValue().size();
-            results.put(each.getKey(), response.getResultsList().subList(from, to));
-            from = to;
-        }
-        return results;
     }
 }

@@ -2,10 +2,11 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
-import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.broker.group.GroupStart;
+import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.StartQuery;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
@@ -19,10 +20,6 @@ import java.util.concurrent.CompletableFuture;
 
 /** Finder of the offsets at which groups start, or to which they are reset. Thread-safe. */
 final class StartOffsets {
-    static final OffsetQuery EARLIEST =
-            OffsetQuery.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST).build();
-    static final OffsetQuery LATEST =
-            OffsetQuery.newBuilder().setAnchor(Anchor.ANCHOR_LATEST).build();
 
     private final LeaderQueries leaders;
 
@@ -57,28 +54,38 @@ final class StartOffsets {
     /** Finds the same place in several partitions of a topic. Never fails. */
     CompletableFuture<Map<Integer, Found>> find(
             TopicId topicId, List<Integer> partitions, GroupStart start) {
-        Map<Integer, List<OffsetQuery>> queries = new TreeMap<>();
-        partitions.forEach(partition -> queries.put(partition, queries(start)));
-        return leaders.ask(topicId, queries)
+        Map<Integer, List<Question>> questions = new TreeMap<>();
+        for (int partition : partitions) {
+            questions.put(partition, questions(new PartitionId(topicId, partition), start));
+        }
+        return leaders.ask(questions.values().stream().flatMap(List::stream).toList())
                 .thenApply(
                         results -> {
                             Map<Integer, Found> found = new TreeMap<>();
-                            results.forEach(
-                                    (partition, each) -> found.put(partition, found(start, each)));
+                            for (var asked : questions.entrySet()) {
+                                var answers = asked.getValue().stream().map(results::get).toList();
+                                found.put(asked.getKey(), found(start, answers));
+                            }
                             return found;
                         });
     }
 
     /**
-     * Returns the queries for one partition. The latest offset is read before a time is looked up.
-     * Otherwise a record that arrives in between would be skipped.
+     * Returns the questions for one partition. The latest offset is read before a time is looked
+     * up. Otherwise a record that arrives in between would be skipped.
      */
-    private static List<OffsetQuery> queries(GroupStart start) {
+    private static List<Question> questions(PartitionId partition, GroupStart start) {
         return switch (start.kind()) {
-            case EARLIEST -> List.of(EARLIEST);
+            case EARLIEST -> List.of(Question.earliest(partition));
             case AT_TIME ->
-                    List.of(LATEST, OffsetQuery.newBuilder().setTimestampMs(start.value()).build());
-            case BEFORE_LATEST -> List.of(LATEST, EARLIEST);
+                    List.of(
+                            Question.latest(partition),
+                            new Question(
+                                    partition,
+                                    OffsetQuery.newBuilder()
+                                            .setTimestampMs(start.value())
+                                            .build()));
+            case BEFORE_LATEST -> List.of(Question.latest(partition), Question.earliest(partition));
         };
     }
 

@@ -51,7 +51,7 @@ public record Claim(
                 UnknownFields.NONE);
     }
 
-    /** Returns the claim with the start offset that the partition's leader found. */
+    /** Returns the claim with the position that the partition's leader found. */
     Claim found(LogPosition at) {
         return new Claim(owner, grant, at, Optional.empty(), metadata, commitTimeMs, unknown);
     }
@@ -73,6 +73,10 @@ public record Claim(
     /** Returns the claim at another position, under a new grant (G1). */
     Claim movedTo(LogPosition to, long newGrant) {
         return new Claim(owner, newGrant, to, Optional.empty(), "", commitTimeMs, unknown);
+    }
+
+    Claim withMetadata(String data) {
+        return new Claim(owner, grant, position, start, data, commitTimeMs, unknown);
     }
 
     /** Returns whether the position is known, so that the partition can be given to a member. */

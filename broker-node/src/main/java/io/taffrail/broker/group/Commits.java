@@ -3,6 +3,7 @@ package io.taffrail.broker.group;
 
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -81,17 +82,16 @@ final class Commits {
      */
     static void store(Draft draft, String groupId, Progress progress) {
         Claim claim = draft.table().claim(groupId, progress.partition()).orElseThrow();
-        boolean moves =
-                !claim.hasPosition()
-                        || progress.position().isAfter(claim.position())
-                        || (progress.position().equals(claim.position())
-                                && !progress.metadata().equals(claim.metadata()));
-        if (moves) {
+        boolean moves = !claim.hasPosition() || progress.position().isAfter(claim.position());
+        boolean changesMetadata =
+                !claim.position().isAfter(progress.position())
+                        && !progress.metadata().equals(claim.metadata());
+        if (moves || changesMetadata) {
+            LogPosition to = moves ? progress.position() : claim.position(); // keeps its epoch
             draft.put(
                     groupId,
                     progress.partition(),
-                    claim.committed(
-                            progress.position(), progress.metadata(), draft.now().wallMs()));
+                    claim.committed(to, progress.metadata(), draft.now().wallMs()));
         }
     }
 }

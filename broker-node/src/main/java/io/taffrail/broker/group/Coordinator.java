@@ -46,6 +46,8 @@ public final class Coordinator {
             Memberships.dismissed(draft, dismissed);
         } else if (event instanceof Event.StartsFound found) {
             Starts.found(draft, found);
+        } else if (event instanceof Event.Corrected corrected) {
+            Resets.correct(draft, corrected);
         } else if (event instanceof Event.MetadataChanged changed) {
             Topics.changed(draft, changed);
         } else {

@@ -66,6 +66,18 @@ public sealed interface Event {
     record Reset(String groupId, Map<PartitionId, LogPosition> positions, boolean validateOnly)
             implements Event {}
 
+    /**
+     * A stored position does not fit its log, or lacks its epoch (G16). Has no effect if the
+     * position is no longer {@code from}.
+     */
+    record Corrected(String groupId, PartitionId partition, LogPosition from, LogPosition to)
+            implements Event {
+        /** Returns whether the owner can continue to read under its grant. */
+        public boolean onlyAddsEpoch() {
+            return from.leaderEpoch().isEmpty() && from.offset() == to.offset();
+        }
+    }
+
     /** A client deletes a group. Answered with {@link Reply.Done} or {@link Reply.Refused}. */
     record Delete(String groupId, boolean validateOnly) implements Event {}
 

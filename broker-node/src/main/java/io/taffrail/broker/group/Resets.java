@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Decisions about positions that an operator sets, also while members are running (G1). */
+/**
+ * Decisions about positions that an operator or the coordinator sets, also while members are
+ * running (G1, G16).
+ */
 final class Resets {
     private Resets() {}
 
@@ -32,26 +35,57 @@ final class Resets {
                     .ifPresent(claim -> before.put(partition, claim.position()));
         }
         if (!event.validateOnly()) {
-            reset(draft, groupId, event.positions());
+            Map<PartitionId, Claim> moved = new TreeMap<>();
+            event.positions()
+                    .forEach(
+                            (partition, to) ->
+                                    moved.put(partition, moved(draft, groupId, partition, to)));
+            move(draft, groupId, moved);
         }
         return new Reply.Reset(before);
+    }
+
+    private static Claim moved(Draft draft, String groupId, PartitionId partition, LogPosition to) {
+        long grant = draft.nextGrant();
+        return draft.table()
+                .claim(groupId, partition)
+                .map(claim -> claim.movedTo(to, grant))
+                .orElseGet(() -> Claim.startingAt(grant, to));
+    }
+
+    /** Replaces a position. The application's data stay if the offset does. */
+    static void correct(Draft draft, Event.Corrected event) {
+        Optional<Claim> claim =
+                draft.table()
+                        .claim(event.groupId(), event.partition())
+                        .filter(
+                                stored ->
+                                        stored.hasPosition()
+                                                && stored.position().equals(event.from()));
+        if (claim.isEmpty() || !draft.exists(event.partition())) {
+            return;
+        }
+        if (event.onlyAddsEpoch()) {
+            draft.put(event.groupId(), event.partition(), claim.get().found(event.to()));
+            return;
+        }
+        String metadata =
+                event.from().offset() == event.to().offset() ? claim.get().metadata() : "";
+        Claim moved = claim.get().movedTo(event.to(), draft.nextGrant()).withMetadata(metadata);
+        move(draft, event.groupId(), Map.of(event.partition(), moved));
     }
 
     /**
      * Moves the partitions under new grants. Their owners stay, and get the new grants instead of
      * the old ones.
      */
-    private static void reset(
-            Draft draft, String groupId, Map<PartitionId, LogPosition> positions) {
+    private static void move(Draft draft, String groupId, Map<PartitionId, Claim> moved) {
         Map<String, List<Progress>> lost = new TreeMap<>();
         Map<String, List<Progress>> assigned = new TreeMap<>();
-        for (var target : positions.entrySet()) {
+        for (var target : moved.entrySet()) {
             PartitionId partition = target.getKey();
             Optional<Claim> before = draft.table().claim(groupId, partition);
-            Claim after =
-                    before.map(claim -> claim.movedTo(target.getValue(), draft.nextGrant()))
-                            .orElseGet(
-                                    () -> Claim.startingAt(draft.nextGrant(), target.getValue()));
+            Claim after = target.getValue();
             draft.put(groupId, partition, after);
             if (before.isPresent() && draft.roster(groupId).owns(after)) {
                 String owner = after.owner().orElseThrow();

@@ -11,16 +11,19 @@ import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
-import io.taffrail.api.v1.ListOffsetsRequest;
-import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.Membership;
-import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.Position;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
 import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.CoordinatorRules;
+import io.taffrail.broker.group.GroupEntry;
+import io.taffrail.broker.group.GroupRecord;
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.group.UnknownFields;
 import io.taffrail.broker.peer.PeerChannels;
+import io.taffrail.broker.testing.Eventually;
 import io.taffrail.broker.testing.FakeActiveController;
 import io.taffrail.broker.testing.FakeClusterView;
 import io.taffrail.broker.testing.FakePartitionLeader;
@@ -28,14 +31,19 @@ import io.taffrail.broker.testing.FakePartitions;
 import io.taffrail.broker.testing.SampleCluster;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.RetentionClock;
+import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicPartition;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -43,6 +51,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -63,6 +72,8 @@ class GroupServiceTest {
                     address -> {
                         throw new AssertionError("connected to " + address);
                     });
+    private final FakeLogs logs = new FakeLogs();
+    private GroupService service;
     private GroupAccess groups;
     private FakePartitionLeader leader;
 
@@ -81,7 +92,7 @@ class GroupServiceTest {
                         PARTITIONS,
                         BROKER));
         lead(1);
-        GroupService service =
+        service =
                 new GroupService(
                         new GroupService.Environment(
                                 BROKER,
@@ -89,7 +100,7 @@ class GroupServiceTest {
                                 new FakeActiveController(),
                                 partitions,
                                 new Forwarding(peers, cluster, thread, thread, Clock.SYSTEM),
-                                GroupServiceTest::emptyLogs,
+                                logs::listOffsets,
                                 thread,
                                 thread,
                                 Runnable::run,
@@ -110,7 +121,7 @@ class GroupServiceTest {
     }
 
     /** Makes the broker the coordinator in a new leader epoch. */
-    private void lead(int epoch) {
+    private void lead(int epoch, GroupRecord... stored) {
         leader =
                 FakePartitionLeader.open(
                         folder,
@@ -120,19 +131,39 @@ class GroupServiceTest {
                                 GroupTopic.partitionOf(GROUP)),
                         LogConfig.DEFAULT,
                         epoch);
+        if (stored.length > 0) {
+            var unused =
+                    leader.append(
+                            GroupLog.batches(List.of(stored), 0),
+                            OptionalLong.empty(),
+                            Acks.ALL,
+                            Duration.ofSeconds(10));
+        }
         partitions.put(leader);
     }
 
-    private static CompletableFuture<ListOffsetsResponse> emptyLogs(ListOffsetsRequest request) {
-        ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
-        for (OffsetQuery query : request.getQueriesList()) {
-            response.addResults(
-                    OffsetResult.newBuilder()
-                            .setTopic(query.getTopic())
-                            .setPartition(query.getPartition())
-                            .setPosition(Position.getDefaultInstance()));
-        }
-        return CompletableFuture.completedFuture(response.build());
+    /** Starts a coordinator on a log with a position of partition 0 that was never checked. */
+    private void beginWith(long offset, OptionalInt epoch) {
+        leader.end(LogFailure.of(LogError.RECONNECT, "the broker restarts"));
+        leader.close();
+        Claim claim =
+                new Claim(
+                        Optional.empty(),
+                        1,
+                        new LogPosition(offset, epoch),
+                        Optional.empty(),
+                        "data",
+                        OptionalLong.empty(),
+                        UnknownFields.NONE);
+        GroupEntry entry =
+                new GroupEntry(GroupEntry.CONSUMER, OptionalLong.empty(), UnknownFields.NONE);
+        lead(
+                2,
+                new GroupRecord.OfGroup(GROUP, Optional.of(entry)),
+                new GroupRecord.OfPartition(
+                        GROUP,
+                        new PartitionId(SampleCluster.topicId(TOPIC), 0),
+                        Optional.of(claim)));
     }
 
     /** Member that keeps what it receives. */
@@ -176,6 +207,17 @@ class GroupServiceTest {
                 assigned.addAll(next().getChanges().getAssignedList());
             }
             return assigned;
+        }
+
+        /** Waits until the member gets partition 0 at a position. */
+        GroupPosition assignedAt(Position.Builder position) throws InterruptedException {
+            while (true) {
+                for (GroupPosition each : next().getChanges().getAssignedList()) {
+                    if (each.getPartition() == 0 && each.getPosition().equals(position.build())) {
+                        return each;
+                    }
+                }
+            }
         }
 
         String end() throws InterruptedException {
@@ -284,5 +326,79 @@ class GroupServiceTest {
         assertThat(second.next().hasJoined()).isTrue();
         assertThat(second.assigned(PARTITIONS)).hasSize(PARTITIONS);
         assertThat(first.received).isEmpty();
+    }
+
+    @Test
+    void aStoredPositionBeyondTheEndReturnsToTheStartOnceThatIsCertain() throws Exception {
+        logs.start = 2;
+        cluster.setConfirmed(false);
+        beginWith(5000, OptionalInt.empty());
+        Client client = new Client(Membership.newBuilder());
+        GroupPosition first = client.assignedAt(Position.newBuilder().setOffset(5000));
+        Eventually.until("a start and two reviews", () -> logs.requests.get() >= 3);
+        assertThat(
+                        await(groups.commit(commit(first, 5000), Optional.empty()))
+                                .getResults(0)
+                                .getCode())
+                .as("the grant still counts")
+                .isZero();
+
+        cluster.setConfirmed(true);
+        assertThat(client.assignedAt(Position.newBuilder().setOffset(2)).getGrant())
+                .isGreaterThan(first.getGrant());
+    }
+
+    @Test
+    void aStoredEpochThatNeverExistedIsReplaced() throws Exception {
+        beginWith(5, OptionalInt.of(77));
+        Client client = new Client(Membership.newBuilder());
+        assertThat(
+                        client.assignedAt(Position.newBuilder().setOffset(5).setLeaderEpoch(0))
+                                .getMetadata())
+                .isEqualTo("data");
+    }
+
+    @Test
+    void aProgramMayRetryAnEpochThatNoControllerDenies() throws Exception {
+        cluster.setConfirmed(false);
+        CommitRequest.Builder request = CommitRequest.newBuilder().setGroupId(GROUP);
+        request.addPositionsBuilder().setTopic(TOPIC).getPositionBuilder().setLeaderEpoch(77);
+        CommitResponse response = await(groups.commit(request.build(), Optional.empty()));
+        assertThat(StatusTranslator.reason(response.getResults(0))).isEqualTo("LEADER_UNKNOWN");
+    }
+
+    @Test
+    void theLagInMetricsOmitsDeletedAndCompactedRecords() throws Exception {
+        await(
+                groups.commit(
+                        commit(GroupPosition.newBuilder().setTopic(TOPIC).build(), 2),
+                        Optional.empty()));
+        awaitLag(8);
+        logs.start = 6;
+        awaitLag(4);
+        logs.compacted = 4;
+        awaitLag(0);
+    }
+
+    private void awaitLag(long records) throws InterruptedException {
+        var expected = List.of(new GroupFigures.Lag(GROUP, TOPIC, 0, records));
+        Eventually.until(
+                "lag " + records, () -> service.figures().latest().lags().equals(expected));
+    }
+
+    @Test
+    void aLeaderAnswersMoreQuestionsThanFitOneRequest() {
+        PartitionId partition = new PartitionId(SampleCluster.topicId(TOPIC), 0);
+        var questions =
+                LongStream.range(0, 10_001)
+                        .mapToObj(offset -> LeaderQueries.Question.record(partition, offset))
+                        .toList();
+        assertThat(
+                        new LeaderQueries(cluster, logs::listOffsets, thread)
+                                .ask(questions)
+                                .join()
+                                .values())
+                .hasSameSizeAs(questions)
+                .noneMatch(OffsetResult::hasError);
     }
 }

@@ -10,7 +10,6 @@ import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Membership;
-import io.taffrail.api.v1.Position;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,13 +64,11 @@ final class StubCommitter implements Client.Committer, StreamObserver<JoinRespon
             return false;
         }
         GroupPosition position = positions.get(0);
-        committed = Math.max(committed, position.getPosition().getOffset()) + 1;
+        committed++; // in the metadata, because a position must not pass the end of the log
         CommitRequest request =
                 CommitRequest.newBuilder()
                         .setGroupId(group)
-                        .addPositions(
-                                position.toBuilder()
-                                        .setPosition(Position.newBuilder().setOffset(committed)))
+                        .addPositions(position.toBuilder().setMetadata(Long.toString(committed)))
                         .build();
         return GroupServiceGrpc.newBlockingStub(channel).commit(request).getResults(0).getCode()
                 == 0;

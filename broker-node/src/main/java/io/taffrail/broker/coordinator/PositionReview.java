@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import io.taffrail.broker.coordinator.LogViews.Lookup;
+import io.taffrail.broker.group.Claim;
+import io.taffrail.broker.group.CoordinatorState;
+import io.taffrail.broker.group.Decision;
+import io.taffrail.broker.group.Event;
+import io.taffrail.broker.group.GroupRecord;
+import io.taffrail.broker.group.GroupTable;
+import io.taffrail.broker.group.LogView;
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.model.LogPosition;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.MetadataImage;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Comparison of one coordinator's stored positions with their logs, in the background (G16). It
+ * covers all positions when the coordinator begins, each position that changes, and those without
+ * an epoch when the metadata changes. Belongs to the coordinators' thread.
+ */
+final class PositionReview {
+    private static final Logger LOG = LoggerFactory.getLogger(PositionReview.class);
+
+    /** Maximum number of changed positions in one round, and also of those of a sweep. */
+    private static final int ROUND = 50;
+
+    private static final long PAUSE_MS = 1_000;
+
+    private final CoordinatorEnvironment environment;
+    private final Consumer<Event> corrections;
+    private final Map<Key, Change> changed = new LinkedHashMap<>();
+    private final Set<PartitionId> unanswered = new HashSet<>(); // for the next sweep
+    private Iterator<Key> sweep; // lazy, because the table may fill most of the heap
+    private MetadataImage swept;
+    private boolean asking;
+    private long nextRoundMs = Long.MIN_VALUE;
+
+    private record Key(String groupId, PartitionId partition) {}
+
+    /**
+     * Changes of a position since its last review.
+     *
+     * @param lowest lowest position that was replaced
+     * @param sameEpoch whether it only moved forward in one epoch, which then needs no review
+     */
+    private record Change(Optional<LogPosition> lowest, boolean sameEpoch) {
+        Change and(Change other) {
+            return new Change(
+                    Stream.concat(lowest.stream(), other.lowest.stream())
+                            .min(Comparator.comparingLong(LogPosition::offset)),
+                    sameEpoch && other.sameEpoch);
+        }
+    }
+
+    /** Position in a round. Those of a sweep have no change. */
+    private record Item(Key key, Lookup lookup, Optional<Change> change) {}
+
+    PositionReview(
+            CoordinatorState first,
+            CoordinatorEnvironment environment,
+            Consumer<Event> corrections) {
+        this.environment = environment;
+        this.corrections = corrections;
+        this.sweep = keys(first, (partition, claim) -> true);
+        this.swept = first.metadata();
+    }
+
+    private static Iterator<Key> keys(
+            CoordinatorState state, BiPredicate<PartitionId, Claim> wanted) {
+        return state.table().groupIds().stream()
+                .filter(groupId -> state.group(groupId).isPresent())
+                .flatMap(groupId -> keys(state.table(), groupId, wanted))
+                .iterator();
+    }
+
+    private static Stream<Key> keys(
+            GroupTable table, String groupId, BiPredicate<PartitionId, Claim> wanted) {
+        return table.claims(groupId).entrySet().stream()
+                .filter(claim -> wanted.test(claim.getKey(), claim.getValue()))
+                .map(claim -> new Key(groupId, claim.getKey()));
+    }
+
+    private static Optional<LogPosition> position(GroupTable table, Key key) {
+        return table.claim(key.groupId(), key.partition())
+                .filter(Claim::hasPosition)
+                .map(Claim::position);
+    }
+
+    /** Called with each decision that the log has accepted. */
+    void decided(GroupTable before, Decision decision) {
+        for (GroupRecord record : decision.records()) {
+            if (record instanceof GroupRecord.OfPartition claim) {
+                Key key = new Key(claim.groupId(), claim.partition());
+                note(
+                        key,
+                        position(before, key),
+                        claim.value().filter(Claim::hasPosition).map(Claim::position));
+            }
+        }
+    }
+
+    private void note(Key key, Optional<LogPosition> from, Optional<LogPosition> to) {
+        if (to.isEmpty()) {
+            changed.remove(key);
+        } else if (!to.equals(from)) {
+            OptionalInt epoch = to.get().leaderEpoch();
+            boolean sameEpoch =
+                    epoch.isPresent()
+                            && from.isPresent()
+                            && from.get().leaderEpoch().equals(epoch)
+                            && to.get().isAfter(from.get());
+            changed.merge(key, new Change(from, sameEpoch), Change::and);
+        }
+    }
+
+    /** Begins a round if one is due. Called several times per second. */
+    void tick(CoordinatorState state, long nowMs) {
+        if (asking || nowMs < nextRoundMs) {
+            return;
+        }
+        List<Item> items = new ArrayList<>();
+        takeChanged(state.table(), items);
+        takeSwept(state, items);
+        nextRoundMs = changed.isEmpty() && !sweep.hasNext() ? nowMs + PAUSE_MS : nowMs;
+        if (!items.isEmpty()) {
+            asking = true;
+            var unused =
+                    environment
+                            .views()
+                            .find(items.stream().map(Item::lookup).toList())
+                            .thenAccept(views -> environment.run(() -> onAnswers(items, views)));
+        }
+    }
+
+    private void takeChanged(GroupTable table, List<Item> items) {
+        var each = changed.entrySet().iterator();
+        while (each.hasNext() && items.size() < ROUND) {
+            var next = each.next();
+            item(table, next.getKey(), Optional.of(next.getValue())).ifPresent(items::add);
+            each.remove();
+        }
+    }
+
+    private void takeSwept(CoordinatorState state, List<Item> items) {
+        boolean mayBeTruncated = !state.metadata().version().equals(swept.version());
+        if (!sweep.hasNext() && (mayBeTruncated || !unanswered.isEmpty())) {
+            Set<PartitionId> again = Set.copyOf(unanswered);
+            unanswered.clear();
+            swept = state.metadata();
+            sweep =
+                    keys(
+                            state,
+                            (partition, claim) ->
+                                    again.contains(partition)
+                                            || (mayBeTruncated
+                                                    && claim.position().leaderEpoch().isEmpty()));
+        }
+        int most = items.size() + ROUND;
+        while (sweep.hasNext() && items.size() < most) {
+            item(state.table(), sweep.next(), Optional.empty()).ifPresent(items::add);
+        }
+        if (!sweep.hasNext()) {
+            sweep = Collections.emptyIterator(); // releases the old table
+        }
+    }
+
+    private static Optional<Item> item(GroupTable table, Key key, Optional<Change> change) {
+        boolean withEpochs = change.filter(Change::sameEpoch).isEmpty();
+        return position(table, key)
+                .map(position -> new Lookup(key.partition(), position, withEpochs))
+                .filter(lookup -> !lookup.isNeedless())
+                .map(lookup -> new Item(key, lookup, change));
+    }
+
+    private void onAnswers(List<Item> items, Map<Lookup, LogView> views) {
+        asking = false;
+        for (Item item : items) {
+            if (views.containsKey(item.lookup())) {
+                correct(item, views.get(item.lookup()));
+            } else if (item.change().isPresent()) {
+                changed.merge(item.key(), item.change().get(), Change::and);
+            } else {
+                unanswered.add(item.key().partition());
+            }
+        }
+    }
+
+    private void correct(Item item, LogView view) {
+        Key key = item.key();
+        LogPosition from = item.lookup().position();
+        LogPosition to = view.corrected(from, item.change().flatMap(Change::lowest));
+        if (to.equals(from)) {
+            return;
+        }
+        Event.Corrected event = new Event.Corrected(key.groupId(), key.partition(), from, to);
+        if (!event.onlyAddsEpoch()) {
+            // The next commit may overtake the correction, and repeat the wrong epoch.
+            changed.merge(key, new Change(Optional.of(to), false), Change::and);
+            warn(event, view);
+        }
+        corrections.accept(event);
+    }
+
+    private void warn(Event.Corrected event, LogView view) {
+        TopicId topicId = event.partition().topicId();
+        OptionalInt epoch = event.from().leaderEpoch();
+        LOG.warn(
+                "group {} continues {}-{} at offset {}, because its position (offset {}, leader epoch"
+                        + " {}) does not fit the log (offsets {} to {}, leader epoch {}). Records may"
+                        + " be delivered again; 'taffrail group reset' sets another position",
+                event.groupId(),
+                environment
+                        .cluster()
+                        .image()
+                        .topic(topicId)
+                        .map(topic -> topic.topic().name())
+                        .orElse(topicId.toString()),
+                event.partition().partition(),
+                event.to().offset(),
+                event.from().offset(),
+                epoch.isPresent() ? epoch.getAsInt() : "none",
+                view.logStartOffset(),
+                view.highWatermark(),
+                view.leaderEpoch());
+    }
+}

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.ListOffsetsRequest;
+import io.taffrail.api.v1.ListOffsetsResponse;
+import io.taffrail.api.v1.OffsetQuery;
+import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.api.v1.Position;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/** Leaders whose partitions all hold the same records, of epoch 0. Thread-safe. */
+final class FakeLogs {
+    volatile long start;
+    volatile long end = 10;
+
+    /** Number of records before the end that compaction has removed. */
+    volatile long compacted;
+
+    final AtomicInteger requests = new AtomicInteger();
+
+    CompletableFuture<ListOffsetsResponse> listOffsets(ListOffsetsRequest request) {
+        requests.incrementAndGet();
+        if (request.getQueriesCount() > 10_000) {
+            return CompletableFuture.failedFuture(new IOException("too many queries"));
+        }
+        ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
+        for (OffsetQuery query : request.getQueriesList()) {
+            OffsetResult.Builder result = response.addResultsBuilder();
+            long next = Math.max(start, query.getOffset());
+            if (query.hasAnchor()) {
+                result.setPosition(before(query.getAnchor() == Anchor.ANCHOR_LATEST ? end : start));
+            } else if (next < end - compacted) {
+                result.setPosition(before(next));
+            }
+        }
+        return CompletableFuture.completedFuture(response.build());
+    }
+
+    private Position.Builder before(long offset) {
+        Position.Builder position = Position.newBuilder().setOffset(offset);
+        return offset > start ? position.setLeaderEpoch(0) : position;
+    }
+}
