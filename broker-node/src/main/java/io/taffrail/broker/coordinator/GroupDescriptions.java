@@ -33,6 +33,8 @@ import java.util.TreeMap;
 
 /** Descriptions of groups, from the state of their coordinator. */
 final class GroupDescriptions {
+    private static final int MAX_MISSING_TOPICS = 1_000;
+
     private GroupDescriptions() {}
 
     /** Returns a page of the coordinator's groups, without a token for the next one. */
@@ -115,6 +117,7 @@ final class GroupDescriptions {
                 DescribeGroupResponse.newBuilder().setGroup(summary);
         if (page.after().isEmpty()) {
             state.roster(groupId).all().forEach(member -> response.addMembers(toProto(member)));
+            response.addAllMissingTopics(missingTopics(state, groupId, visibleTopics));
         }
         TreeMap<String, GroupPartition> partitions = new TreeMap<>();
         state.table()
@@ -140,6 +143,15 @@ final class GroupDescriptions {
             response.addPartitions(partition.getValue());
         }
         return response.build();
+    }
+
+    private static List<String> missingTopics(
+            CoordinatorState state, String groupId, List<NamePattern> visible) {
+        return state.roster(groupId).topics().stream()
+                .filter(topic -> state.metadata().topic(topic).isEmpty())
+                .filter(topic -> NamePattern.anyMatches(visible, topic))
+                .limit(MAX_MISSING_TOPICS)
+                .toList();
     }
 
     /** Returns a text that sorts by topic name, then by partition number. */

@@ -286,10 +286,8 @@ final class GroupResets {
                         change.addPositions(named(partition).setPosition(toProto(at)));
                     }
                 });
-        return router.askAbout(
-                        request.getGroupId(),
-                        AskCoordinatorRequest.newBuilder().setSetPositions(change).build())
-                .thenApply(answer -> response(targets, answer.getSetPositions()));
+        return router.setPositions(change.build())
+                .thenApply(previous -> response(targets, previous));
     }
 
     private static io.taffrail.api.v1.Position toProto(Found.At at) {

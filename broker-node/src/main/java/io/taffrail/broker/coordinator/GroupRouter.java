@@ -8,6 +8,8 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.internal.v1.AttendRequest;
+import io.taffrail.api.internal.v1.PreviousPositions;
+import io.taffrail.api.internal.v1.SetPositions;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.JoinRequest;
@@ -214,6 +216,20 @@ final class GroupRouter implements GroupAccess {
                                                 .setPrincipal(principal.orElse(""))
                                                 .build()))
                 .thenApply(AskCoordinatorResponse::getCommit);
+    }
+
+    /**
+     * Moves a group, which is created if it does not exist. Completes with its former positions.
+     */
+    CompletableFuture<PreviousPositions> setPositions(SetPositions change) {
+        if (change.getValidateOnly() && !topic.exists()) {
+            return CompletableFuture.completedFuture(PreviousPositions.getDefaultInstance());
+        }
+        AskCoordinatorRequest request =
+                AskCoordinatorRequest.newBuilder().setSetPositions(change).build();
+        return topic.create()
+                .thenCompose(created -> ask(GroupTopic.partitionOf(change.getGroupId()), request))
+                .thenApply(AskCoordinatorResponse::getSetPositions);
     }
 
     /**

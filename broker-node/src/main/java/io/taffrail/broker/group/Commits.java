@@ -14,9 +14,9 @@ final class Commits {
     private Commits() {}
 
     static Reply commit(Draft draft, Event.Commit event) {
-        Optional<GroupEntry> group = draft.table().group(event.groupId());
-        if (group.isPresent() && !group.get().isSupported()) {
-            return new Reply.Refused(Coordinator.wrongKind(event.groupId()));
+        Optional<LogFailure> refusal = Coordinator.unusable(draft, event.groupId());
+        if (refusal.isPresent()) {
+            return new Reply.Refused(refusal.get());
         }
         List<Optional<LogFailure>> results = new ArrayList<>(event.positions().size());
         for (Progress progress : event.positions()) {

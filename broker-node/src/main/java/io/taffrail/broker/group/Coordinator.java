@@ -5,6 +5,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Coordinator of consumer groups as a pure function. Its caller appends the records of the decision
@@ -90,7 +91,20 @@ public final class Coordinator {
                         .formatted(partition.topicId(), partition.partition()));
     }
 
-    static LogFailure wrongKind(String groupId) {
+    /** Returns why a client can neither use nor create a group, if that is so. */
+    static Optional<LogFailure> unusable(Draft draft, String groupId) {
+        Optional<GroupEntry> group = draft.table().group(groupId);
+        if (group.isPresent()) {
+            return group.get().isSupported() ? Optional.empty() : Optional.of(wrongKind(groupId));
+        }
+        return groupId.chars().anyMatch(Character::isISOControl)
+                ? Optional.of(
+                        LogFailure.invalidArgument(
+                                "group_id", "must not contain control characters"))
+                : Optional.empty();
+    }
+
+    private static LogFailure wrongKind(String groupId) {
         return LogFailure.of(
                 LogError.WRONG_GROUP_KIND,
                 "group %s is of a kind that this broker does not know".formatted(groupId));

@@ -25,8 +25,9 @@ final class Memberships {
     static void opened(Draft draft, Event.Opened event) {
         String groupId = event.groupId();
         Optional<GroupEntry> group = draft.table().group(groupId);
-        if (group.isPresent() && !group.get().isSupported()) {
-            draft.end(event.stream(), Optional.of(Coordinator.wrongKind(groupId)));
+        Optional<LogFailure> refusal = Coordinator.unusable(draft, groupId);
+        if (refusal.isPresent()) {
+            draft.end(event.stream(), refusal);
             return;
         }
         Optional<Member> before = draft.roster(groupId).member(event.memberId());

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
@@ -17,12 +19,9 @@ final class Resets {
 
     static Reply reset(Draft draft, Event.Reset event) {
         String groupId = event.groupId();
-        Optional<GroupEntry> group = draft.table().group(groupId);
-        if (group.isEmpty()) {
-            return new Reply.Refused(Coordinator.unknown(groupId));
-        }
-        if (!group.get().isSupported()) {
-            return new Reply.Refused(Coordinator.wrongKind(groupId));
+        Optional<LogFailure> refusal = Coordinator.unusable(draft, groupId);
+        if (refusal.isPresent()) {
+            return new Reply.Refused(refusal.get());
         }
         Map<PartitionId, LogPosition> before = new TreeMap<>();
         for (PartitionId partition : event.positions().keySet()) {
@@ -34,7 +33,8 @@ final class Resets {
                     .filter(Claim::hasPosition)
                     .ifPresent(claim -> before.put(partition, claim.position()));
         }
-        if (!event.validateOnly()) {
+        if (!event.validateOnly() && !event.positions().isEmpty()) {
+            draft.create(groupId, OptionalLong.of(draft.now().wallMs()));
             Map<PartitionId, Claim> moved = new TreeMap<>();
             event.positions()
                     .forEach(

@@ -4,6 +4,8 @@ package io.taffrail.broker.group;
 import io.taffrail.model.TopicId;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import org.pcollections.HashTreePSet;
 import org.pcollections.PSet;
 import org.pcollections.PSortedMap;
@@ -50,6 +52,13 @@ public record Roster(
     /** Returns all members, ordered by id. */
     public Collection<Member> all() {
         return members.values();
+    }
+
+    /** Returns the names of the topics that any member reads. */
+    public SortedSet<String> topics() {
+        SortedSet<String> topics = new TreeSet<>();
+        all().forEach(member -> topics.addAll(member.terms().topics()));
+        return topics;
     }
 
     /** Returns whether a partition has an owner, who may be away for a while. */

@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /** Decisions about topics that are created, grow and are deleted (G7, G10). */
 final class Topics {
@@ -23,9 +22,7 @@ final class Topics {
         }
         draft.metadata(event.image());
         for (String groupId : List.copyOf(draft.groupsWithMembers())) {
-            TreeSet<String> topics = new TreeSet<>();
-            draft.roster(groupId).all().forEach(member -> topics.addAll(member.terms().topics()));
-            for (String topic : topics) {
+            for (String topic : draft.roster(groupId).topics()) {
                 if (!Extent.of(event.image(), topic).equals(Extent.of(before, topic))) {
                     Starts.seek(draft, groupId, topic, GroupStart.EARLIEST);
                     draft.share(groupId, Roster.Share.SOON);

@@ -68,10 +68,13 @@ class ResetsTest {
     }
 
     @Test
-    void anUnknownGroupIsNeitherResetNorDeleted() {
-        assertThat(refusal(new Event.Reset(GROUP, Map.of(orders, at(0)), false)))
-                .isEqualTo(LogError.UNKNOWN_GROUP);
+    void onlyARealResetCreatesAGroup() {
+        group.decide(new Event.Reset(GROUP, Map.of(orders, at(5)), true));
+        group.decide(new Event.Reset(GROUP, Map.of(), false));
         assertThat(refusal(new Event.Delete(GROUP, false))).isEqualTo(LogError.UNKNOWN_GROUP);
+
+        group.decide(new Event.Reset(GROUP, Map.of(orders, at(5)), false));
+        assertThat(group.join("~m", "orders").owned.get(orders).position()).isEqualTo(at(5));
     }
 
     @Test
