@@ -14,6 +14,7 @@ import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.UnknownFields;
 import io.taffrail.model.TopicId;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -73,6 +74,7 @@ final class GroupRecords {
         StoredGroup.Builder stored =
                 StoredGroup.newBuilder()
                         .setKind(entry.kind())
+                        .addAllKnownTopics(entry.knownTopics())
                         .setUnknownFields(KeptFields.of(entry.unknown()));
         entry.idleSinceMs().ifPresent(stored::setIdleSinceMs);
         return stored.build();
@@ -82,6 +84,7 @@ final class GroupRecords {
         StoredClaim.Builder stored =
                 StoredClaim.newBuilder()
                         .setOwner(claim.owner().orElse(""))
+                        .setPrincipal(claim.principal().orElse(""))
                         .setGrant(claim.grant())
                         .setMetadata(claim.metadata())
                         .setUnknownFields(KeptFields.of(claim.unknown()));
@@ -134,12 +137,16 @@ final class GroupRecords {
                 stored.hasIdleSinceMs()
                         ? OptionalLong.of(stored.getIdleSinceMs())
                         : OptionalLong.empty(),
+                List.copyOf(stored.getKnownTopicsList()),
                 KeptFields.of(stored.getUnknownFields()));
     }
 
     private static Claim claim(StoredClaim stored) {
         return new Claim(
-                stored.getOwner().isEmpty() ? Optional.empty() : Optional.of(stored.getOwner()),
+
+                // Shared by the claims of a member, as in the coordinator that wrote them
+                GroupTranslator.unlessEmpty(stored.getOwner()).map(String::intern),
+                GroupTranslator.unlessEmpty(stored.getPrincipal()).map(String::intern),
                 stored.getGrant(),
                 GroupTranslator.toModel(stored.getPosition()),
                 stored.hasStart()

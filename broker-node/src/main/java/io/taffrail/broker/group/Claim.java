@@ -11,6 +11,7 @@ import java.util.OptionalLong;
  * record changes both (G2).
  *
  * @param owner id of the member that owns the partition; a member that does not exist owns nothing
+ * @param principal principal that received the grant, if it is known (G17)
  * @param grant fencing token of the ownership, which is never reused (G1)
  * @param position committed position; has no meaning while {@code start} is present
  * @param start where the group starts, while that offset is not known (G7)
@@ -19,6 +20,7 @@ import java.util.OptionalLong;
  */
 public record Claim(
         Optional<String> owner,
+        Optional<String> principal,
         long grant,
         LogPosition position,
         Optional<GroupStart> start,
@@ -30,6 +32,7 @@ public record Claim(
     /** Returns the claim of a partition that the group has not read yet. */
     static Claim startingAt(long grant, LogPosition position) {
         return new Claim(
+                Optional.empty(),
                 Optional.empty(),
                 grant,
                 position,
@@ -43,6 +46,7 @@ public record Claim(
     static Claim seeking(long grant, GroupStart start) {
         return new Claim(
                 Optional.empty(),
+                Optional.empty(),
                 grant,
                 NOWHERE,
                 Optional.of(start),
@@ -53,30 +57,54 @@ public record Claim(
 
     /** Returns the claim with the position that the partition's leader found. */
     Claim found(LogPosition at) {
-        return new Claim(owner, grant, at, Optional.empty(), metadata, commitTimeMs, unknown);
+        return new Claim(
+                owner, principal, grant, at, Optional.empty(), metadata, commitTimeMs, unknown);
     }
 
-    Claim ownedBy(String memberId, long newGrant) {
+    Claim ownedBy(String memberId, Optional<String> ofMember, long newGrant) {
         return new Claim(
-                Optional.of(memberId), newGrant, position, start, metadata, commitTimeMs, unknown);
+                Optional.of(memberId),
+                ofMember,
+                newGrant,
+                position,
+                start,
+                metadata,
+                commitTimeMs,
+                unknown);
     }
 
     Claim released() {
-        return new Claim(Optional.empty(), grant, position, start, metadata, commitTimeMs, unknown);
+        return new Claim(
+                Optional.empty(),
+                principal,
+                grant,
+                position,
+                start,
+                metadata,
+                commitTimeMs,
+                unknown);
     }
 
     Claim committed(LogPosition to, String data, long timeMs) {
         return new Claim(
-                owner, grant, to, Optional.empty(), data, OptionalLong.of(timeMs), unknown);
+                owner,
+                principal,
+                grant,
+                to,
+                Optional.empty(),
+                data,
+                OptionalLong.of(timeMs),
+                unknown);
     }
 
     /** Returns the claim at another position, under a new grant (G1). */
     Claim movedTo(LogPosition to, long newGrant) {
-        return new Claim(owner, newGrant, to, Optional.empty(), "", commitTimeMs, unknown);
+        return new Claim(
+                owner, principal, newGrant, to, Optional.empty(), "", commitTimeMs, unknown);
     }
 
     Claim withMetadata(String data) {
-        return new Claim(owner, grant, position, start, data, commitTimeMs, unknown);
+        return new Claim(owner, principal, grant, position, start, data, commitTimeMs, unknown);
     }
 
     /** Returns whether the position is known, so that the partition can be given to a member. */

@@ -20,17 +20,20 @@ final class Commits {
         }
         List<Optional<LogFailure>> results = new ArrayList<>(event.positions().size());
         for (Progress progress : event.positions()) {
-            results.add(commit(draft, event.groupId(), progress));
+            results.add(commit(draft, event.groupId(), progress, event.principal()));
         }
         return new Reply.Committed(results);
     }
 
-    private static Optional<LogFailure> commit(Draft draft, String groupId, Progress progress) {
+    private static Optional<LogFailure> commit(
+            Draft draft, String groupId, Progress progress, Optional<String> principal) {
         Optional<Claim> claim = draft.table().claim(groupId, progress.partition());
         if (progress.grant() == 0) {
             return commitFromOutside(draft, groupId, progress, claim);
         }
-        if (claim.isEmpty() || claim.get().grant() != progress.grant()) {
+        if (claim.isEmpty()
+                || claim.get().grant() != progress.grant()
+                || Principals.differ(Principals.of(draft, groupId, claim.get()), principal)) {
             return Optional.of(
                     LogFailure.of(
                             LogError.GRANT_LOST,

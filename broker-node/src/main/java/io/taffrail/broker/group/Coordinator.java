@@ -27,6 +27,7 @@ public final class Coordinator {
                 Sharing.share(draft, groupId);
             }
         }
+        draft.withChangedTopics().forEach(groupId -> KnownTopics.store(draft, groupId));
         return draft.decided(replies);
     }
 

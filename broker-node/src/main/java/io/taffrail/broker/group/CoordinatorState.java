@@ -2,6 +2,8 @@
 package io.taffrail.broker.group;
 
 import io.taffrail.model.cluster.MetadataImage;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -82,8 +84,10 @@ public record CoordinatorState(
             Moment now,
             GroupTimeouts timeouts) {
         TreeMap<String, SortedSet<String>> topics = new TreeMap<>();
+        Map<String, Optional<String>> principals = new HashMap<>();
         for (var claim : table.claims(groupId).entrySet()) {
             if (claim.getValue().owner().isPresent()) {
+                principals.put(claim.getValue().owner().get(), claim.getValue().principal());
                 SortedSet<String> read =
                         topics.computeIfAbsent(
                                 claim.getValue().owner().get(), none -> new TreeSet<>());
@@ -97,7 +101,7 @@ public record CoordinatorState(
                     roster.with(
                             Member.missing(
                                     owner.getKey(),
-                                    Terms.unknown(owner.getValue()),
+                                    Terms.unknown(owner.getValue(), principals.get(owner.getKey())),
                                     now.ms() + timeouts.sessionMs()));
         }
         return roster;

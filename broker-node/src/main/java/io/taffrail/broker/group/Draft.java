@@ -26,6 +26,7 @@ final class Draft {
     private final List<Long> heartbeats = new ArrayList<>();
     private final List<StartQuery> queries = new ArrayList<>();
     private final Set<String> touched = new LinkedHashSet<>();
+    private final Set<String> withChangedTopics = new LinkedHashSet<>();
     private GroupTable table;
     private PMap<String, Roster> rosters;
     private PMap<Long, Seat> seats;
@@ -88,7 +89,11 @@ final class Draft {
     }
 
     void put(String groupId, PartitionId partition, Claim claim) {
-        if (!table.claim(groupId, partition).equals(Optional.of(claim))) {
+        Optional<Claim> before = table.claim(groupId, partition);
+        if (before.isEmpty()) {
+            topicsChanged(groupId);
+        }
+        if (!before.equals(Optional.of(claim))) {
             write(new GroupRecord.OfPartition(groupId, partition, Optional.of(claim)));
         }
     }
@@ -112,6 +117,15 @@ final class Draft {
         table = table.apply(record);
         records.remove(record.key()); // so that the order is that of the last changes
         records.put(record.key(), record);
+    }
+
+    /** Notes that the group may read, or wait for, topics whose names it has not stored. */
+    void topicsChanged(String groupId) {
+        withChangedTopics.add(groupId);
+    }
+
+    Set<String> withChangedTopics() {
+        return withChangedTopics;
     }
 
     // State in memory

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import java.util.List;
 import java.util.OptionalLong;
 
 /**
@@ -8,13 +9,15 @@ import java.util.OptionalLong;
  *
  * @param kind number of the group's kind; see {@link #CONSUMER}
  * @param idleSinceMs time since which the group has no members, or empty if it has some
+ * @param knownTopics names of topics that the group has read or waited for, in ascending order (G7)
  */
-public record GroupEntry(int kind, OptionalLong idleSinceMs, UnknownFields unknown) {
+public record GroupEntry(
+        int kind, OptionalLong idleSinceMs, List<String> knownTopics, UnknownFields unknown) {
     /** Kind whose partitions have one owner at a time. */
     public static final int CONSUMER = 1;
 
     static GroupEntry created(OptionalLong idleSinceMs) {
-        return new GroupEntry(CONSUMER, idleSinceMs, UnknownFields.NONE);
+        return new GroupEntry(CONSUMER, idleSinceMs, List.of(), UnknownFields.NONE);
     }
 
     /** Returns whether this build can serve the group. */
@@ -23,6 +26,10 @@ public record GroupEntry(int kind, OptionalLong idleSinceMs, UnknownFields unkno
     }
 
     GroupEntry idleSince(OptionalLong timeMs) {
-        return new GroupEntry(kind, timeMs, unknown);
+        return new GroupEntry(kind, timeMs, knownTopics, unknown);
+    }
+
+    GroupEntry knowing(List<String> topics) {
+        return new GroupEntry(kind, idleSinceMs, topics, unknown);
     }
 }

@@ -43,15 +43,19 @@ final class Memberships {
         for (String topic : event.terms().topics()) {
             Starts.seek(draft, groupId, topic, event.terms().start());
         }
+        draft.topicsChanged(groupId);
     }
 
     /**
      * Returns whether a stream may replace a member of the same id. The process of that member may:
      * it has an id that no other process got, or names a grant that only the member received. Any
      * other process may once the member's connection was closed, or if the member is missing and
-     * owns nothing that both could process (G11).
+     * owns nothing that both could process (G11). Another principal never may (G17).
      */
     private static boolean mayTakeOver(Draft draft, Member before, Event.Opened event) {
+        if (Principals.differ(before.terms().principal(), event.terms().principal())) {
+            return false;
+        }
         return before.presence() == Presence.DISCONNECTED
                 || (before.presence() == Presence.MISSING
                         && !ownsAny(draft, event.groupId(), before.id()))
@@ -139,6 +143,7 @@ final class Memberships {
                                                 HashTreePMap.empty())
                                         .given(kept.values()))
                         .toShare(freed ? Share.NOW : Share.SOON));
+        Principals.store(draft, groupId, kept.keySet());
         draft.seat(event.stream(), new Seat(groupId, memberId));
         draft.send(
                 new Message.Changed(

@@ -89,7 +89,8 @@ final class Sharing {
         if (owner.isEmpty()) {
             target.ifPresent(
                     memberId -> {
-                        Claim granted = claim.ownedBy(memberId, draft.nextGrant());
+                        Member next = draft.roster(groupId).member(memberId).orElseThrow();
+                        Claim granted = Principals.granted(draft, claim, next, draft.nextGrant());
                         draft.put(groupId, partition, granted);
                         assigned.computeIfAbsent(memberId, none -> new ArrayList<>())
                                 .add(draft.progress(partition, granted));

@@ -15,7 +15,8 @@ final class Starts {
 
     /**
      * Asks for the start offsets of partitions for which the group has no position. In a topic that
-     * it reads already, these are new partitions, which are read from their first record.
+     * it reads already, these are new partitions, which are read from their first record. So is a
+     * new topic whose name the group knows.
      *
      * @param start where the group starts in a topic that it does not read yet
      */
@@ -35,7 +36,9 @@ final class Starts {
         if (missing.isEmpty() || draft.roster(groupId).seeking().contains(topicId)) {
             return;
         }
-        boolean isRead = missing.size() < topic.get().partitions().size();
+        boolean isRead =
+                missing.size() < topic.get().partitions().size()
+                        || KnownTopics.contains(draft, groupId, topicName);
         ask(draft, new StartQuery(groupId, topicId, missing, isRead ? GroupStart.EARLIEST : start));
     }
 

@@ -31,9 +31,8 @@ public record Terms(
     }
 
     /** Returns the terms of a member that a new coordinator knows only by its partitions. */
-    static Terms unknown(SortedSet<String> topics) {
-        return new Terms(
-                topics, 0, 0, GroupStart.EARLIEST, Assignor.UNIFORM, "", "", Optional.empty());
+    static Terms unknown(SortedSet<String> topics, Optional<String> principal) {
+        return new Terms(topics, 0, 0, GroupStart.EARLIEST, Assignor.UNIFORM, "", "", principal);
     }
 
     /** Strategy for assigning partitions to members. */

@@ -21,12 +21,28 @@ final class Topics {
             }
         }
         draft.metadata(event.image());
+        if (event.confirmed() || event.image().featureLevel() > before.featureLevel()) {
+            storeNames(draft);
+        }
         for (String groupId : List.copyOf(draft.groupsWithMembers())) {
             for (String topic : draft.roster(groupId).topics()) {
                 if (!Extent.of(event.image(), topic).equals(Extent.of(before, topic))) {
                     Starts.seek(draft, groupId, topic, GroupStart.EARLIEST);
                     draft.share(groupId, Roster.Share.SOON);
                 }
+            }
+        }
+    }
+
+    /** Completes the records that were written at a lower feature level. */
+    private static void storeNames(Draft draft) {
+        for (String groupId : draft.table().groupIds()) {
+            if (draft.table()
+                    .group(groupId)
+                    .filter(group -> group.knownTopics().isEmpty())
+                    .isPresent()) {
+                draft.topicsChanged(groupId);
+                Principals.store(draft, groupId, draft.table().claims(groupId).keySet());
             }
         }
     }

@@ -16,6 +16,7 @@ import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -37,6 +38,7 @@ class GroupRecordsTest {
                 Optional.of(
                         new Claim(
                                 Optional.of("owner"),
+                                Optional.of("cert:owner"),
                                 1L << 32,
                                 position,
                                 start,
@@ -50,7 +52,12 @@ class GroupRecordsTest {
         GroupRecord group =
                 new GroupRecord.OfGroup(
                         "größe",
-                        Optional.of(new GroupEntry(1, OptionalLong.of(7), UnknownFields.NONE)));
+                        Optional.of(
+                                new GroupEntry(
+                                        1,
+                                        OptionalLong.of(7),
+                                        List.of("orders"),
+                                        UnknownFields.NONE)));
         GroupRecord owned = claim(new LogPosition(5, OptionalInt.of(2)), Optional.empty());
         GroupRecord starting =
                 claim(

@@ -149,6 +149,7 @@ class GroupServiceTest {
         Claim claim =
                 new Claim(
                         Optional.empty(),
+                        Optional.empty(),
                         1,
                         new LogPosition(offset, epoch),
                         Optional.empty(),
@@ -156,7 +157,8 @@ class GroupServiceTest {
                         OptionalLong.empty(),
                         UnknownFields.NONE);
         GroupEntry entry =
-                new GroupEntry(GroupEntry.CONSUMER, OptionalLong.empty(), UnknownFields.NONE);
+                new GroupEntry(
+                        GroupEntry.CONSUMER, OptionalLong.empty(), List.of(), UnknownFields.NONE);
         lead(
                 2,
                 new GroupRecord.OfGroup(GROUP, Optional.of(entry)),

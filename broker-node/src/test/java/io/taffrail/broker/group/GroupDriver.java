@@ -115,6 +115,11 @@ final class GroupDriver {
         return id;
     }
 
+    void featureLevel(int level) {
+        image = image.apply(new MetadataChange.FeatureLevelChanged(level));
+        decide(new Event.MetadataChanged(image, false));
+    }
+
     void deleteTopic(TopicId id) {
         image = image.apply(new MetadataChange.TopicDeleted(id));
         decide(new Event.MetadataChanged(image, true));
@@ -135,6 +140,10 @@ final class GroupDriver {
     }
 
     static Terms terms(GroupStart start, String... topics) {
+        return terms(Optional.empty(), start, topics);
+    }
+
+    static Terms terms(Optional<String> principal, GroupStart start, String... topics) {
         return new Terms(
                 new TreeSet<>(Set.of(topics)),
                 REJOIN_MS,
@@ -143,7 +152,7 @@ final class GroupDriver {
                 Assignor.UNIFORM,
                 "test",
                 "127.0.0.1:1234",
-                Optional.empty());
+                principal);
     }
 
     /** Releases the partitions that a member was asked to release, all at one position. */
@@ -176,7 +185,11 @@ final class GroupDriver {
     // Clients
 
     Optional<LogFailure> commit(Progress progress) {
-        decide(new Event.Commit(GROUP, List.of(progress), Optional.empty()));
+        return commit(progress, Optional.empty());
+    }
+
+    Optional<LogFailure> commit(Progress progress, Optional<String> principal) {
+        decide(new Event.Commit(GROUP, List.of(progress), principal));
         return ((Reply.Committed) last.replies().get(0)).results().get(0);
     }
 

@@ -120,7 +120,9 @@ class GroupFailoverTest {
         group.log.add(
                 new GroupRecord.OfGroup(
                         GROUP,
-                        Optional.of(new GroupEntry(9, OptionalLong.empty(), UnknownFields.NONE))));
+                        Optional.of(
+                                new GroupEntry(
+                                        9, OptionalLong.empty(), List.of(), UnknownFields.NONE))));
         group.failOver();
         assertThat(group.join("~m", "orders").endedBecause.orElseThrow().error())
                 .isEqualTo(LogError.WRONG_GROUP_KIND);

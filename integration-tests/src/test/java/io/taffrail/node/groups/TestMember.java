@@ -13,6 +13,7 @@ import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Membership;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -110,6 +111,17 @@ public final class TestMember implements AutoCloseable {
 
     Status.Code awaitEnd() throws InterruptedException {
         return Status.fromThrowable(awaitFailure()).getCode();
+    }
+
+    /** Waits for the first answer. Returns the failure, or empty if the member has joined. */
+    public Optional<Throwable> awaitRefusal() throws InterruptedException {
+        Object first = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        assertThat(first).as("first answer").isNotNull();
+        if (first instanceof Throwable thrown) {
+            return Optional.of(thrown);
+        }
+        apply((JoinResponse) first);
+        return Optional.empty();
     }
 
     /** Waits for the end of the stream, and returns its status as an exception. */

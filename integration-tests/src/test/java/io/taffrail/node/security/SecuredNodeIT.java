@@ -48,6 +48,13 @@ class SecuredNodeIT {
     }
 
     @Nested
+    class Members extends MemberTests {
+        Members() {
+            super(SecuredNodeIT.node);
+        }
+    }
+
+    @Nested
     class Permissions extends PermissionTests {
         Permissions() {
             super(SecuredNodeIT.node);

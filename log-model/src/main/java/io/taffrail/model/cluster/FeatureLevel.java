@@ -25,6 +25,9 @@ public final class FeatureLevel {
     /** Level with access rules and quotas in the metadata. */
     public static final int ACCESS = 2;
 
+    /** Level at which groups store the principals of owners and the names of their topics. */
+    public static final int GROUP_NAMES = 3;
+
     /** Highest level that this software supports. */
     public static final int MAX = 3;
 

@@ -10,6 +10,7 @@ import io.taffrail.broker.group.Terms.Assignor;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.testsupport.TestImages;
@@ -60,7 +61,11 @@ final class GroupHistory {
     private final boolean mixed;
 
     private final GroupChecks checks = new GroupChecks(this::exists);
-    private final List<MetadataImage> images = new ArrayList<>(List.of(MetadataImage.EMPTY));
+    private final List<MetadataImage> images =
+            new ArrayList<>(
+                    List.of(
+                            MetadataImage.EMPTY.apply(
+                                    new MetadataChange.FeatureLevelChanged(FeatureLevel.MAX))));
     private final Map<PartitionId, List<Long>> topicLogs = new TreeMap<>();
     private final List<GroupProcess> processes = new ArrayList<>();
     private final Map<Long, GroupStream> streams = new LinkedHashMap<>();
@@ -208,7 +213,7 @@ final class GroupHistory {
                         mixed && chance(50) ? Assignor.RANGE : Assignor.UNIFORM,
                         "",
                         "",
-                        Optional.empty());
+                        Optional.of("cert:" + name));
         processes.add(new GroupProcess(name, terms, nowMs));
     }
 

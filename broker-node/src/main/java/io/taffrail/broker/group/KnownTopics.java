@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Decisions about the names of topics that a group remembers. Positions are deleted with their
+ * topic, so only the name shows that a topic was created after the group began to read it (G7).
+ */
+final class KnownTopics {
+    /** Maximum number of names for one group, which keeps its record small. */
+    private static final int MAX_NAMES = 1_000;
+
+    private KnownTopics() {}
+
+    static boolean contains(Draft draft, String groupId, String topic) {
+        return draft.table()
+                .group(groupId)
+                .filter(group -> Collections.binarySearch(group.knownTopics(), topic) >= 0)
+                .isPresent();
+    }
+
+    /**
+     * Stores the topics that the group reads, those that it waits for, and those that it knew
+     * before. If they are too many, they count in this order.
+     */
+    static void store(Draft draft, String groupId) {
+        Optional<GroupEntry> group = draft.table().group(groupId).filter(GroupEntry::isSupported);
+        MetadataImage image = draft.metadata();
+        if (group.isEmpty() || image.featureLevel() < FeatureLevel.GROUP_NAMES) {
+            return;
+        }
+        Set<String> names = new LinkedHashSet<>();
+        for (PartitionId partition : draft.table().claims(groupId).keySet()) {
+            image.topic(partition.topicId()).ifPresent(topic -> names.add(topic.topic().name()));
+        }
+        draft.roster(groupId).topics().stream()
+                .filter(topic -> image.topic(topic).isEmpty())
+                .forEach(names::add);
+        names.addAll(group.get().knownTopics());
+        GroupEntry knowing = group.get().knowing(names.stream().limit(MAX_NAMES).sorted().toList());
+        draft.put(groupId, knowing);
+    }
+}

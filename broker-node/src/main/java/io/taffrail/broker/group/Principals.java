@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import io.taffrail.model.cluster.FeatureLevel;
+import java.util.Collection;
+import java.util.Optional;
+
+/** Decisions that bind member ids and grants to the principal that received them (G17). */
+final class Principals {
+    private Principals() {}
+
+    /**
+     * Returns whether both are known and differ. A broker without security, or of an older version,
+     * names no principal.
+     */
+    static boolean differ(Optional<String> one, Optional<String> other) {
+        return one.isPresent() && other.isPresent() && !one.equals(other);
+    }
+
+    /** Returns the principal that may use the grant of a claim. */
+    static Optional<String> of(Draft draft, String groupId, Claim claim) {
+        return claim.owner()
+                .flatMap(draft.roster(groupId)::member)
+                .map(owner -> owner.terms().principal())
+                .orElse(claim.principal());
+    }
+
+    /** Returns a claim that a member owns under this grant. */
+    static Claim granted(Draft draft, Claim claim, Member owner, long grant) {
+        // An older coordinator would keep the field when it changes the owner.
+        boolean isStored = draft.metadata().featureLevel() >= FeatureLevel.GROUP_NAMES;
+        return claim.ownedBy(
+                owner.id(), isStored ? owner.terms().principal() : Optional.empty(), grant);
+    }
+
+    /** Stores the principals of owners that got their partitions without one. */
+    static void store(Draft draft, String groupId, Collection<PartitionId> partitions) {
+        for (PartitionId partition : partitions) {
+            Claim claim = draft.table().claim(groupId, partition).orElseThrow();
+            claim.owner()
+                    .flatMap(draft.roster(groupId)::member)
+                    .map(owner -> granted(draft, claim, owner, claim.grant()))
+                    .ifPresent(bound -> draft.put(groupId, partition, bound));
+        }
+    }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests of topics that are created while a group that starts at the end has no member (G7). */
+class KnownTopicsTest {
+    private static final GroupStart LATEST = new GroupStart(GroupStart.Kind.BEFORE_LATEST, 0);
+
+    private final GroupDriver group = new GroupDriver();
+
+    private void runMember(String topic) {
+        group.leave(group.join("~m", GroupDriver.terms(LATEST, topic), List.of()));
+    }
+
+    private GroupStart startInNewTopic(String topic) {
+        group.failOver();
+        group.topic(topic, 1);
+        group.leadersAnswer = false;
+        group.join("~n", GroupDriver.terms(LATEST, topic), List.of());
+        return group.openQueries.get(0).start();
+    }
+
+    @Test
+    void anAwaitedTopicIsReadFromItsFirstRecordButAnotherOneIsNot() {
+        group.featureLevel(FeatureLevel.GROUP_NAMES);
+        runMember("orders");
+        assertThat(startInNewTopic("orders")).isEqualTo(GroupStart.EARLIEST);
+        assertThat(startInNewTopic("bills")).isEqualTo(LATEST);
+    }
+
+    @Test
+    void anIdleGroupLearnsItsTopicsWhenTheUpgradeIsFinalized() {
+        group.featureLevel(FeatureLevel.GROUP_NAMES - 1);
+        TopicId first = group.topic("orders", 1);
+        runMember("orders");
+        assertThat(group.state.group(GroupDriver.GROUP).orElseThrow().knownTopics()).isEmpty();
+
+        group.featureLevel(FeatureLevel.GROUP_NAMES);
+        group.deleteTopic(first);
+        assertThat(startInNewTopic("orders")).isEqualTo(GroupStart.EARLIEST);
+    }
+}
