@@ -15,6 +15,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.PlainText;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -195,7 +196,7 @@ final class AuditLog implements AutoCloseable {
 
     private void write(Map<String, Object> line) {
         try {
-            append(JSONObjectUtils.toJSONString(line) + "\n");
+            append(PlainText.line(JSONObjectUtils.toJSONString(line)) + "\n");
             failing = false;
         } catch (IOException e) {
             lost.increment();

@@ -20,8 +20,8 @@ import java.util.List;
  * @param shortened whether values are missing or truncated
  */
 record AuditedRequest(Message type, ByteString encoded, boolean shortened) {
-    /** Length of the longest valid name, that in an access rule. */
-    private static final int VALUE_CHARACTERS = 300;
+    /** Length of the longest valid value, that of a topic's setting. */
+    private static final int VALUE_CHARACTERS = 1_000;
 
     private static final int MAX_ITEMS = 10_000;
     private static final int MAX_NESTED_ITEMS = 100;

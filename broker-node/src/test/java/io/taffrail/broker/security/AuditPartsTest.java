@@ -45,7 +45,7 @@ class AuditPartsTest {
                 .toIterable()
                 .singleElement()
                 .asString()
-                .hasSizeLessThan(3_000)
+                .hasSizeLessThan(6_000)
                 .startsWith("topic: \"a\" configs {")
                 .endsWith("validate_only: true");
     }

@@ -116,4 +116,13 @@ abstract class AuditTests {
                 .contains("GroupService/Commit", "\"failed\":0")
                 .doesNotContain("private", "grant");
     }
+
+    @Test
+    void escapesCharactersThatATerminalWouldObey() throws Exception {
+        String name = "odd\u009b31m\u202e";
+        Calls.refusal(() -> Calls.append(node.channel(node.token("odd")), name, 1));
+
+        assertThat(Calls.audited(node, "token:odd").get("detail").asText()).endsWith(name);
+        assertThat(linesWith("token:odd")).singleElement().asString().isASCII();
+    }
 }
