@@ -4,6 +4,10 @@ package io.taffrail.controller.ratis;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.controller.RaftTls;
 import java.net.SocketAddress;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiationEvent;
 import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator;
@@ -20,6 +24,7 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.JdkSslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
@@ -83,18 +88,54 @@ final class RaftNegotiator implements InternalProtocolNegotiator.ProtocolNegotia
         pipeline.replace(context.name(), null, chosen.newHandler(grpc));
         pipeline.fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
         if (!plain) {
-            SocketAddress address = context.channel().remoteAddress();
-            var unused =
-                    pipeline.get(SslHandler.class)
-                            .handshakeFuture()
-                            .addListener(
-                                    handshake -> {
-                                        if (!handshake.isSuccess()) {
-                                            tls.onRefusal().accept(address, handshake.cause());
-                                        }
-                                    });
+            pipeline.addAfter(
+                    pipeline.context(SslHandler.class).name(),
+                    null,
+                    new HandshakeCheck(context.channel().remoteAddress()));
         }
         pipeline.fireChannelRead(first);
+    }
+
+    /**
+     * Handler that reports a failed handshake. It also fails one with an expired certificate, which
+     * TLS does not check when it resumes a session.
+     */
+    private final class HandshakeCheck extends ChannelInboundHandlerAdapter {
+        private final SocketAddress address;
+
+        HandshakeCheck(SocketAddress address) {
+            this.address = address;
+        }
+
+        @Override
+        public void userEventTriggered(ChannelHandlerContext context, Object event)
+                throws SSLPeerUnverifiedException {
+            if (!(event instanceof SslHandshakeCompletionEvent handshake)) {
+                context.fireUserEventTriggered(event);
+                return;
+            }
+            SslHandshakeCompletionEvent checked =
+                    handshake.isSuccess()
+                            ? checkExpiry(context.pipeline().get(SslHandler.class))
+                            : handshake;
+            if (!checked.isSuccess()) {
+                tls.onRefusal().accept(address, checked.cause());
+            }
+            context.fireUserEventTriggered(checked);
+        }
+    }
+
+    private static SslHandshakeCompletionEvent checkExpiry(SslHandler handler)
+            throws SSLPeerUnverifiedException {
+        X509Certificate peer =
+                (X509Certificate) handler.engine().getSession().getPeerCertificates()[0];
+        Instant expiry = peer.getNotAfter().toInstant();
+        return Instant.now().isAfter(expiry)
+                ? new SslHandshakeCompletionEvent(
+                        new SSLException(
+                                "the certificate %s expired at %s"
+                                        .formatted(peer.getSubjectX500Principal(), expiry)))
+                : SslHandshakeCompletionEvent.SUCCESS;
     }
 
     @Override
