@@ -23,14 +23,23 @@ final class SecurityKeys {
                     FILE,
                     "",
                     "PEM file with this node's certificate, followed by intermediate CAs."
-                            + " It turns [security](security.md) on. Changes of the three TLS files"
+                            + " It turns [security](security.md) on. Changes of the TLS files"
                             + " apply without a restart.");
     private static final ConfigKey<Optional<Path>> KEY =
             new ConfigKey<>(
                     "tls.key",
                     FILE,
                     "",
-                    "PEM file with the unencrypted RSA or EC key of that certificate.");
+                    "PEM file with the unencrypted key of that certificate: RSA, P-256 or P-384.");
+    private static final ConfigKey<Optional<Path>> API_CERTIFICATE =
+            new ConfigKey<>(
+                    "tls.api.certificate",
+                    FILE,
+                    "",
+                    "PEM file with the certificate that the API port shows to clients. It may"
+                            + " come from any CA, and be only for servers. Empty: `tls.certificate`.");
+    private static final ConfigKey<Optional<Path>> API_KEY =
+            new ConfigKey<>("tls.api.key", FILE, "", "PEM file with the key of that certificate.");
     private static final ConfigKey<Optional<Path>> CA =
             new ConfigKey<>(
                     "tls.ca",
@@ -137,6 +146,8 @@ final class SecurityKeys {
                     List.of(
                             CERTIFICATE,
                             KEY,
+                            API_CERTIFICATE,
+                            API_KEY,
                             CA,
                             MODE,
                             NODES,
@@ -210,6 +221,11 @@ final class SecurityKeys {
         require(
                 values,
                 problems,
+                List.of(API_CERTIFICATE, API_KEY),
+                List.of(API_CERTIFICATE, API_KEY));
+        require(
+                values,
+                problems,
                 List.of(ISSUER, AUDIENCE, JWKS, FETCH_CA, FETCH_TOKEN, PRINCIPAL_CLAIM, CLOCK_SKEW),
                 List.of(ISSUER, AUDIENCE, JWKS));
     }
@@ -255,12 +271,19 @@ final class SecurityKeys {
                                                 values.get(FETCH_TOKEN),
                                                 values.get(PRINCIPAL_CLAIM),
                                                 values.get(CLOCK_SKEW)));
+        Optional<SecurityConfig.ApiCertificate> api =
+                values.get(API_CERTIFICATE)
+                        .map(
+                                file ->
+                                        new SecurityConfig.ApiCertificate(
+                                                file, values.get(API_KEY).orElseThrow()));
         return values.get(CERTIFICATE)
                 .map(
                         certificate ->
                                 new SecurityConfig(
                                         certificate,
                                         values.get(KEY).orElseThrow(),
+                                        api,
                                         values.get(CA).orElseThrow(),
                                         values.get(MODE),
                                         values.get(MAPPING),

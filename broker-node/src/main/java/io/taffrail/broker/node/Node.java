@@ -166,8 +166,9 @@ public final class Node implements AutoCloseable {
         if (config.security().isEmpty()) {
             return Optional.empty();
         }
+        String host = config.listen().advertised(config.listen().api().port()).host();
         NodeSecurity secured =
-                new NodeSecurity(config.security().get(), this::image, clock, registry);
+                new NodeSecurity(config.security().get(), host, this::image, clock, registry);
         started.add(secured);
         secured.start(threads.executors().timer(), threads.executors().notes());
         return Optional.of(secured);

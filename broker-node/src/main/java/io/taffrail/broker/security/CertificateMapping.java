@@ -23,7 +23,8 @@ import javax.naming.ldap.Rdn;
  */
 public record CertificateMapping(List<String> rules) {
     /** Types of subject alternative names (RFC 5280, 4.2.1.6). */
-    private static final Map<String, Integer> ALTERNATIVE = Map.of("email", 1, "dns", 2, "uri", 6);
+    private static final Map<String, Integer> ALTERNATIVE =
+            Map.of("email", 1, "dns", 2, "uri", 6, "ip", 7);
 
     public CertificateMapping {
         rules = List.copyOf(rules);
@@ -59,7 +60,8 @@ public record CertificateMapping(List<String> rules) {
         return Optional.empty();
     }
 
-    private static List<?> values(String field, X509Certificate certificate) {
+    /** Returns the values of a field, which may also be {@code ip}. */
+    static List<?> values(String field, X509Certificate certificate) {
         String subject = certificate.getSubjectX500Principal().getName();
         try {
             if (field.equals("subject")) {

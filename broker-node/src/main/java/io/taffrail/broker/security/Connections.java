@@ -105,8 +105,13 @@ final class Connections {
             return own;
         }
 
-        void onIdentified(Caller caller) {
+        /** Called when the connection has proved an identity, even if it has made no call. */
+        void keepOpen() {
             deadline.cancel(false);
+        }
+
+        void onIdentified(Caller caller) {
+            keepOpen();
             if (own.isPresent() || caller.principal().startsWith(NamePattern.TOKEN)) {
                 return;
             }

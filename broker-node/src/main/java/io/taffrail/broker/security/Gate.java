@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
 
 /**
  * Entrance of every call to a secured node: identifies the caller, and puts a {@link CheckedCall}
@@ -33,7 +34,7 @@ final class Gate implements ApiSecurity {
     private static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final Supplier<SslContext> tls;
+    private final Supplier<NodeTls> tls;
     private final Authenticator authenticator;
     private final Accounts accounts;
     private final Connections connections;
@@ -41,7 +42,7 @@ final class Gate implements ApiSecurity {
     private final Set<CheckedCall<?, ?>> open = ConcurrentHashMap.newKeySet();
 
     Gate(
-            Supplier<SslContext> tls,
+            Supplier<NodeTls> tls,
             Authenticator authenticator,
             Accounts accounts,
             Connections connections,
@@ -54,13 +55,21 @@ final class Gate implements ApiSecurity {
     }
 
     @Override
-    public SslContext tls() {
-        return tls.get();
+    public SslContext tls(boolean forNode) {
+        return forNode ? tls.get().apiForNodes() : tls.get().api();
     }
 
     @Override
     public void onConnection(Channel channel, Attributes.Builder attributes) {
         attributes.set(Connections.KEY, connections.open(channel));
+    }
+
+    @Override
+    public void onHandshake(Attributes attributes, SSLSession session) {
+        var unused =
+                authenticator
+                        .identify(session, null)
+                        .thenRun(attributes.get(Connections.KEY)::keepOpen);
     }
 
     @Override

@@ -18,7 +18,7 @@ import io.taffrail.model.access.Permission;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
 import java.net.SocketAddress;
-import java.util.List;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -38,6 +38,7 @@ public final class NodeSecurity implements AutoCloseable {
     private static final long RELOAD_MS = 1_000;
 
     private final SecurityConfig config;
+    private final String host;
     private final Clock clock;
     private final Reloading<NodeTls> tls;
     private final Authenticator authenticator;
@@ -49,32 +50,26 @@ public final class NodeSecurity implements AutoCloseable {
     /**
      * Reads the configured files.
      *
+     * @param host host at which clients are told to reach this node
      * @param metadata returns this node's current metadata, once it serves calls
      * @throws IOException if a file cannot be used; the message is for the operator
      */
     public NodeSecurity(
             SecurityConfig config,
+            String host,
             Supplier<MetadataImage> metadata,
             Clock clock,
             MeterRegistry registry)
             throws IOException {
         this.config = config;
+        this.host = host;
         this.clock = clock;
-        tls =
-                Reloading.load(
-                        List.of(config.certificate(), config.key(), config.ca()),
-                        () -> NodeTls.load(config));
+        tls = Reloading.load(config.tlsFiles(), () -> NodeTls.load(config));
         authenticator = new Authenticator(config, clock);
         accounts = new Accounts(config, metadata, clock, registry);
         audit = new AuditLog(config.auditFile(), clock, registry);
         audit.check();
-        gate =
-                new Gate(
-                        () -> tls.get().api(),
-                        authenticator,
-                        accounts,
-                        new Connections(clock, registry),
-                        audit);
+        gate = new Gate(tls, authenticator, accounts, new Connections(clock, registry), audit);
         Gauge.builder("taffrail.tls.certificate.expiry", () -> tls.get().expiry().getEpochSecond())
                 .baseUnit("seconds")
                 .description("Unix time at which the certificate in use expires")
@@ -92,6 +87,7 @@ public final class NodeSecurity implements AutoCloseable {
                 "TLS is on, with {}; the certificate expires at {}",
                 OpenSsl.isAvailable() ? OpenSsl.versionString() : "the JDK",
                 tls.get().expiry());
+        tls.get().keyWarning().ifPresent(LOG::warn);
         if (config.acceptsPlaintext()) {
             LOG.warn("callers without TLS may still do everything, until security.mode is enforce");
         }
@@ -111,17 +107,28 @@ public final class NodeSecurity implements AutoCloseable {
 
     private void reload() {
         try {
-            if (tls.refresh()) {
+            if (tls.refresh(this::checkRenewal)) {
                 LOG.info(
                         "new connections use the changed TLS files; the certificate expires at {}",
                         tls.get().expiry());
             }
             reloadProblem = "";
-        } catch (IOException e) {
+        } catch (IOException | RuntimeException e) { // an exception would end the reloading
             if (!reloadProblem.equals(e.getMessage())) {
                 LOG.warn("keeping the earlier TLS files: {}", e.getMessage());
             }
             reloadProblem = String.valueOf(e.getMessage());
+        }
+    }
+
+    private void checkRenewal(NodeTls inUse, NodeTls next) throws IOException {
+        Renewal renewal = new Renewal(inUse, next, host);
+        renewal.check(Instant.ofEpochMilli(clock.wallMs()));
+        if (!renewal.droppedHosts().isEmpty()) {
+            LOG.warn(
+                    "{} no longer names the hosts {}, so clients cannot connect through them",
+                    next.shown().file(),
+                    renewal.droppedHosts());
         }
     }
 

@@ -5,12 +5,14 @@ import io.taffrail.model.access.NamePattern;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Security settings of a node with a certificate.
  *
+ * @param api certificate that the API port shows to clients; empty means the node's own
  * @param ca file with the CAs of nodes and of client certificates
  * @param nodes principals of the certificates of nodes
  * @param administrators principals that have all permissions without a rule, and no quota
@@ -21,6 +23,7 @@ import java.util.Optional;
 public record SecurityConfig(
         Path certificate,
         Path key,
+        Optional<ApiCertificate> api,
         Path ca,
         Mode mode,
         CertificateMapping mapping,
@@ -59,6 +62,15 @@ public record SecurityConfig(
             Optional<Path> fetchToken,
             String principalClaim,
             Duration clockSkew) {}
+
+    /** PEM files of a certificate that needs to be valid only for servers. */
+    public record ApiCertificate(Path certificate, Path key) {}
+
+    List<Path> tlsFiles() {
+        List<Path> files = new ArrayList<>(List.of(certificate, key, ca));
+        api.ifPresent(second -> files.addAll(List.of(second.certificate, second.key)));
+        return files;
+    }
 
     boolean isNode(String principal) {
         return NamePattern.anyMatches(nodes, principal);

@@ -8,16 +8,19 @@ import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.TransportMemory;
 import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
@@ -27,6 +30,9 @@ import java.util.Optional;
  */
 record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
         implements InternalProtocolNegotiator.ProtocolNegotiator {
+    private static final int RECORD_HEADER_BYTES = 5;
+    private static final int MAX_RECORD_BYTES = 16 << 10;
+
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
         return new Start(grpc);
@@ -43,6 +49,7 @@ record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
     private final class Start extends ChannelInboundHandlerAdapter {
         private final GrpcHttp2ConnectionHandler grpc;
         private ProtocolNegotiationEvent begun; // set before the first read
+        private ByteBuf received = Unpooled.EMPTY_BUFFER;
 
         Start(GrpcHttp2ConnectionHandler grpc) {
             this.grpc = grpc;
@@ -71,24 +78,58 @@ record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            ByteBuf first = (ByteBuf) message;
+            ByteBuf first =
+                    ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(
+                            context.alloc(), received, (ByteBuf) message);
+            boolean isTls = first.getByte(first.readerIndex()) == TlsContexts.HANDSHAKE;
+            if (isTls && !hasWholeRecord(first)) {
+                received = first;
+                return;
+            }
+            received = Unpooled.EMPTY_BUFFER;
             ChannelHandlerContext before = context.pipeline().context(TransportMemory.class);
-            if (first.getByte(first.readerIndex()) == TlsContexts.HANDSHAKE) {
-                beginTls(security.orElseThrow(), context.pipeline());
+            if (isTls) {
+                beginTls(security.orElseThrow(), hasNodeMark(first), context.pipeline());
             } else {
                 continueWith(InternalProtocolNegotiators.serverPlaintext(), context.pipeline());
             }
             before.fireChannelRead(first); // the new handlers stand behind that one
         }
 
-        private void beginTls(ApiSecurity secured, ChannelPipeline pipeline) {
-            continueWith(InternalProtocolNegotiators.serverTls(secured.tls()), pipeline);
+        @Override
+        public void handlerRemoved(ChannelHandlerContext context) {
+            received.release();
+        }
+
+        /** Returns whether the first record has arrived. Its header ends with its length. */
+        private static boolean hasWholeRecord(ByteBuf bytes) {
+            int arrived = bytes.readableBytes() - RECORD_HEADER_BYTES;
+            return arrived >= 0
+                    && arrived
+                            >= Math.min(
+                                    MAX_RECORD_BYTES,
+                                    bytes.getUnsignedShort(
+                                            bytes.readerIndex()
+                                                    + RECORD_HEADER_BYTES
+                                                    - Short.BYTES));
+        }
+
+        /** Searches without parsing, because the mark only selects a certificate. */
+        private static boolean hasNodeMark(ByteBuf hello) {
+            return hello.toString(StandardCharsets.ISO_8859_1).contains(TlsContexts.NODE_MARK);
+        }
+
+        private void beginTls(ApiSecurity secured, boolean forNode, ChannelPipeline pipeline) {
+            continueWith(InternalProtocolNegotiators.serverTls(secured.tls(forNode)), pipeline);
             SocketAddress address = pipeline.channel().remoteAddress();
-            pipeline.get(SslHandler.class)
-                    .handshakeFuture()
+            SslHandler tls = pipeline.get(SslHandler.class);
+            Attributes attributes = InternalProtocolNegotiationEvent.getAttributes(begun);
+            tls.handshakeFuture()
                     .addListener(
                             handshake -> {
-                                if (!handshake.isSuccess()) {
+                                if (handshake.isSuccess()) {
+                                    secured.onHandshake(attributes, tls.engine().getSession());
+                                } else {
                                     secured.onFailedHandshake(address, handshake.cause());
                                 }
                             });

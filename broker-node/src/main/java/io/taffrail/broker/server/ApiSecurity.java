@@ -6,17 +6,25 @@ import io.grpc.ServerInterceptor;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.net.SocketAddress;
+import javax.net.ssl.SSLSession;
 
 /**
  * Protection of a server. It intercepts every call, and sees parsed requests. Called on the event
  * loops.
  */
 public interface ApiSecurity extends ServerInterceptor {
-    /** Returns the context for a new TLS connection. */
-    SslContext tls();
+    /**
+     * Returns the context for a new TLS connection.
+     *
+     * @param forNode whether the caller says that it is a node
+     */
+    SslContext tls(boolean forNode);
 
     /** Called before a connection is read. May add attributes for its calls. */
     void onConnection(Channel channel, Attributes.Builder attributes);
+
+    /** Called when the TLS handshake of a connection with these attributes has succeeded. */
+    void onHandshake(Attributes attributes, SSLSession session);
 
     /** Called when the TLS handshake of a connection has failed. */
     void onFailedHandshake(SocketAddress address, Throwable cause);

@@ -58,6 +58,8 @@ final class NodeConfigTest {
                     "security.certificate.mapping=uri subject",
                     "jwt.issuer=i",
                     "jwt.audience=u",
+                    "tls.api.certificate=p",
+                    "tls.api.key=q",
                     "jwt.keys=https://i/keys",
                     "jwt.fetch.ca=f",
                     "jwt.fetch.token.file=t",
@@ -653,6 +655,7 @@ final class NodeConfigTest {
         return new SecurityConfig(
                 Path.of("c"),
                 Path.of("k"),
+                Optional.of(new SecurityConfig.ApiCertificate(Path.of("p"), Path.of("q"))),
                 Path.of("a"),
                 SecurityConfig.Mode.PREFER,
                 new CertificateMapping(List.of("uri", "subject")),

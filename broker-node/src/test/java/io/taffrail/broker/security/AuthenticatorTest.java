@@ -98,6 +98,7 @@ class AuthenticatorTest {
                 new SecurityConfig(
                         unread,
                         unread,
+                        Optional.empty(),
                         unread,
                         SecurityConfig.Mode.ENFORCE,
                         CertificateMapping.parse("cn"),

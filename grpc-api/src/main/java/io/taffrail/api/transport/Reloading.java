@@ -17,6 +17,11 @@ public final class Reloading<T> implements Supplier<T> {
         T load() throws IOException;
     }
 
+    /** Check that throws if a new value must not replace the one in use. */
+    public interface Check<T> {
+        void check(T inUse, T next) throws IOException;
+    }
+
     private final List<Path> files;
     private final Loader<T> loader;
     private List<String> contents; // guarded by this
@@ -46,7 +51,12 @@ public final class Reloading<T> implements Supplier<T> {
      * @throws IOException if the files cannot be used. The value stays, and the next call tries
      *     again
      */
-    public synchronized boolean refresh() throws IOException {
+    public boolean refresh() throws IOException {
+        return refresh((inUse, next) -> {});
+    }
+
+    /** Does the same as {@link #refresh()}, if the new value passes a check. */
+    public synchronized boolean refresh(Check<T> check) throws IOException {
         List<String> now = new ArrayList<>();
         for (Path file : files) {
             now.add(SecretFile.text(file));
@@ -54,7 +64,9 @@ public final class Reloading<T> implements Supplier<T> {
         if (now.equals(contents)) {
             return false;
         }
-        value = loader.load();
+        T next = loader.load();
+        check.check(value, next);
+        value = next;
         contents = now;
         return true;
     }

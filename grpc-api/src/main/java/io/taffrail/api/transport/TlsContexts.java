@@ -2,6 +2,7 @@
 package io.taffrail.api.transport;
 
 import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -30,17 +31,28 @@ public final class TlsContexts {
     /** First byte of every TLS connection. HTTP/2 without TLS begins with a letter. */
     public static final byte HANDSHAKE = 22;
 
+    /**
+     * Protocol that a node offers beside HTTP/2 (ALPN), to be shown the other node's own
+     * certificate. It is never selected, and proves nothing.
+     */
+    public static final String NODE_MARK = "taffrail/node";
+
     private static final char[] NO_PASSWORD = {};
 
     private TlsContexts() {}
 
     /** Returns trust in the CAs of a PEM file, or in those of the JDK if there is none. */
     public static X509TrustManager trust(Optional<Path> file) throws IOException {
+        return trust(file.isPresent() ? SecretFile.certificates(file.get()) : List.of());
+    }
+
+    /** Returns trust in these CAs, or in those of the JDK if there are none. */
+    public static X509TrustManager trust(List<X509Certificate> authorities) throws IOException {
         try {
             KeyStore store = null;
-            if (file.isPresent()) {
+            if (!authorities.isEmpty()) {
                 store = emptyStore();
-                for (X509Certificate authority : SecretFile.certificates(file.get())) {
+                for (X509Certificate authority : authorities) {
                     store.setCertificateEntry("ca-" + store.size(), authority);
                 }
             }
@@ -69,6 +81,22 @@ public final class TlsContexts {
         SslContextBuilder builder = SslContextBuilder.forClient().trustManager(servers);
         own.ifPresent(identity -> builder.keyManager(identity.key(), identity.chain()));
         return build(builder);
+    }
+
+    /** Returns the context with which a node connects to the API of nodes. */
+    public static SslContext peer(TlsIdentity own, TrustManager nodes) throws SSLException {
+        return GrpcSslContexts.forClient()
+                .trustManager(nodes)
+                .keyManager(own.key(), own.chain())
+                .protocols(PROTOCOLS)
+                .applicationProtocolConfig(
+                        new ApplicationProtocolConfig(
+                                ApplicationProtocolConfig.Protocol.ALPN,
+                                ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+                                ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+                                "h2",
+                                NODE_MARK))
+                .build();
     }
 
     private static SslContext build(SslContextBuilder builder) throws SSLException {
