@@ -11,9 +11,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.Subscription;
-import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import java.util.Set;
 
 /**
  * Interceptor for services that do not use a {@link StreamLifetime} themselves, such as health
@@ -22,15 +20,15 @@ import java.util.Set;
  * are synchronized.
  */
 public final class EndsWithConnection implements ServerInterceptor {
-    private final Set<LogError> reasons;
+    private final boolean outlivesAge;
 
-    private EndsWithConnection(Set<LogError> reasons) {
-        this.reasons = Set.copyOf(reasons);
+    private EndsWithConnection(boolean outlivesAge) {
+        this.outlivesAge = outlivesAge;
     }
 
     /** Returns an interceptor that ends calls for any reason that ends the lifetime. */
     public static EndsWithConnection always() {
-        return new EndsWithConnection(Set.of(LogError.RECONNECT, LogError.SHUTTING_DOWN));
+        return new EndsWithConnection(false);
     }
 
     /**
@@ -38,21 +36,16 @@ public final class EndsWithConnection implements ServerInterceptor {
      * the nodes of a cluster, which need not spread over the brokers.
      */
     public static EndsWithConnection whenStopping() {
-        return new EndsWithConnection(Set.of(LogError.SHUTTING_DOWN));
+        return new EndsWithConnection(true);
     }
 
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
         EndableCall<Q, R> endable = new EndableCall<>(call);
+        StreamLifetime lifetime = StreamLifetime.of(call);
         Subscription subscription =
-                StreamLifetime.of(call)
-                        .whenOver(
-                                why -> {
-                                    if (reasons.contains(why.error())) {
-                                        endable.end(why);
-                                    }
-                                });
+                outlivesAge ? lifetime.whenStopping(endable::end) : lifetime.whenOver(endable::end);
         return new Unsubscribing<>(next.startCall(endable, headers), subscription);
     }
 

@@ -4,8 +4,8 @@ package io.taffrail.broker.connection;
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
 import io.taffrail.broker.Subscription;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -29,6 +29,7 @@ public final class StreamLifetime {
 
     private final Set<Registration> registrations = new LinkedHashSet<>();
     private Optional<LogFailure> over = Optional.empty();
+    private Optional<LogFailure> stopping = Optional.empty();
 
     StreamLifetime() {}
 
@@ -47,24 +48,35 @@ public final class StreamLifetime {
      * ends.
      */
     public Subscription whenOver(Consumer<LogFailure> listener) {
-        Registration registration = new Registration(listener);
-        Optional<LogFailure> already = add(registration);
-        already.ifPresent(listener);
+        return subscribe(new Registration(listener, false));
+    }
+
+    /**
+     * Does the same as {@link #whenOver}, but only when the server stops. It is for streams that
+     * continue on an old connection.
+     */
+    public Subscription whenStopping(Consumer<LogFailure> listener) {
+        return subscribe(new Registration(listener, true));
+    }
+
+    private Subscription subscribe(Registration registration) {
+        add(registration).ifPresent(registration.listener);
         return registration;
     }
 
     private synchronized Optional<LogFailure> add(Registration registration) {
-        if (over.isEmpty()) {
+        Optional<LogFailure> already = registration.outlivesAge ? stopping : over;
+        if (already.isEmpty()) {
             registrations.add(registration);
         }
-        return over;
+        return already;
     }
 
     private synchronized void remove(Registration registration) {
         registrations.remove(registration);
     }
 
-    /** Ends all streams with the reason {@code why}. Later calls have no effect. */
+    /** Ends the streams with the reason {@code why}. No listener is called twice. */
     void end(LogFailure why) {
         for (Registration registration : takeAll(why)) {
             registration.call(why);
@@ -72,13 +84,15 @@ public final class StreamLifetime {
     }
 
     private synchronized List<Registration> takeAll(LogFailure why) {
-        if (over.isPresent()) {
-            return List.of();
+        over = over.or(() -> Optional.of(why));
+        if (why.error() == LogError.SHUTTING_DOWN) {
+            stopping = Optional.of(why);
         }
-        over = Optional.of(why);
-        List<Registration> all = new ArrayList<>(registrations);
-        registrations.clear();
-        return all;
+        boolean all = stopping.isPresent();
+        List<Registration> due =
+                registrations.stream().filter(each -> all || !each.outlivesAge).toList();
+        due.forEach(registrations::remove);
+        return due;
     }
 
     /**
@@ -87,8 +101,10 @@ public final class StreamLifetime {
      */
     private final class Registration implements Subscription {
         private final Consumer<LogFailure> listener;
+        private final boolean outlivesAge;
 
-        Registration(Consumer<LogFailure> listener) {
+        Registration(Consumer<LogFailure> listener, boolean outlivesAge) {
+            this.outlivesAge = outlivesAge;
             this.listener = Objects.requireNonNull(listener, "listener");
         }
 

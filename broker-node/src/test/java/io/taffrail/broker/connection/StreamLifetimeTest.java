@@ -44,6 +44,21 @@ class StreamLifetimeTest {
     }
 
     @Test
+    void aStreamThatOutlivesTheAgeStillEndsWhenTheServerStops() {
+        LogFailure stop = LogFailure.of(LogError.SHUTTING_DOWN, "stop");
+        StreamLifetime lifetime = new StreamLifetime();
+        lifetime.whenStopping(heard::add);
+        lifetime.end(OLD);
+        lifetime.whenStopping(heard::add);
+        assertThat(heard).isEmpty();
+
+        lifetime.end(stop);
+        lifetime.whenStopping(heard::add);
+
+        assertThat(heard).containsExactly(stop, stop, stop);
+    }
+
+    @Test
     void whoComesLateHearsAtOnce() {
         StreamLifetime lifetime = new StreamLifetime();
         lifetime.end(OLD);
