@@ -22,6 +22,8 @@ import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.ConnectionLifetimes;
 import io.taffrail.broker.connection.ConnectionLimit;
 import io.taffrail.broker.connection.EndsWithConnection;
+import io.taffrail.broker.connection.Redirects;
+import io.taffrail.broker.connection.SilenceLimit;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
@@ -40,7 +42,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class ApiServer implements AutoCloseable {
     private static final Duration PING_INTERVAL = Duration.ofSeconds(20);
-    private static final Duration PING_TIMEOUT = Duration.ofSeconds(10);
+    private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
+    private static final Duration PING_TIMEOUT = MAX_SILENCE; // so SilenceLimit comes first
     private static final Duration PERMITTED_PING_INTERVAL = Duration.ofSeconds(10);
     private static final Duration FORCED_STOP = Duration.ofSeconds(2);
     private static final Duration HANDSHAKE = Duration.ofSeconds(10);
@@ -55,6 +58,7 @@ public final class ApiServer implements AutoCloseable {
     private final Optional<ApiSecurity> security;
     private final ConnectionLimit connections;
     private final ConnectionLifetimes lifetimes;
+    private final Redirects redirects = new Redirects(Clock.SYSTEM);
     private final EventLoops eventLoops = EventLoops.start();
     private final HealthStatusManager health = new HealthStatusManager();
     private final List<String> healthNames = new ArrayList<>(List.of(OVERALL));
@@ -150,12 +154,14 @@ public final class ApiServer implements AutoCloseable {
                 .permitKeepAliveTime(PERMITTED_PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 .maxConnectionAge(limits.connectionAge().toMillis(), TimeUnit.MILLISECONDS)
+                .addTransportFilter(redirects)
                 .addTransportFilter(lifetimes);
     }
 
     private NioServerSocketChannel listeningChannel() {
         NioServerSocketChannel channel = new NioServerSocketChannel();
-        channel.pipeline().addLast(connections);
+        channel.pipeline()
+                .addLast(redirects.acceptor(), connections, new SilenceLimit(MAX_SILENCE));
         return channel;
     }
 
