@@ -3,6 +3,7 @@ package io.taffrail.broker.consume;
 
 import io.taffrail.broker.coordinator.GroupAccess;
 import io.taffrail.broker.fetch.FetchMethods;
+import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.model.Clock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -16,6 +17,8 @@ import java.util.concurrent.ScheduledExecutorService;
 public record ConsumeEnvironment(
         GroupAccess groups,
         FetchMethods fetch,
+        ClusterView cluster,
+        Reachability reachability,
         Executor fallback,
         ScheduledExecutorService timer,
         Clock clock) {}

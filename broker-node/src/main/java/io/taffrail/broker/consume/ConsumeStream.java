@@ -10,16 +10,21 @@ import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Joined;
+import io.taffrail.broker.Subscription;
+import io.taffrail.broker.connection.Redirects;
+import io.taffrail.broker.connection.StreamLifetime;
 import io.taffrail.broker.coordinator.Caller;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamHandler;
 import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,10 +39,25 @@ final class ConsumeStream
     /** Half of the longest silence, so that a client gets four responses in a session timeout. */
     private static final Duration HEARTBEAT = Duration.ofMillis(1_250);
 
+    private static final Duration TICK = Duration.ofMillis(500);
+
+    /**
+     * End of the stream that waits for the client's commits.
+     *
+     * @param redirects whether the client should continue at another broker
+     */
+    private record Ending(LogFailure why, Drain drain, boolean redirects) {}
+
     private final ConsumeEnvironment environment;
     private final ServerStream<ConsumeRequest, StreamResponse> stream;
     private final GroupMember member;
+    private final StreamLifetime lifetime;
+    private final Runnable redirect;
+    private Subscription stopping = () -> {};
+    private Window window; // null until the first request
     private Deliveries deliveries; // null until the first request
+    private Optional<Ending> ending = Optional.empty();
+    private long openedNanos;
     private boolean leaving;
     private boolean clientMayRun;
     private long lastSentNanos;
@@ -45,10 +65,12 @@ final class ConsumeStream
     private ConsumeStream(
             ConsumeEnvironment environment,
             ServerStream<ConsumeRequest, StreamResponse> stream,
-            Caller caller) {
+            ServerCall<?, ?> call) {
         this.environment = environment;
         this.stream = stream;
-        this.member = new GroupMember(environment, stream, caller, this);
+        this.member = new GroupMember(environment, stream, Caller.of(call), this);
+        this.lifetime = StreamLifetime.of(call);
+        this.redirect = Redirects.of(call);
     }
 
     /** Starts to serve a call. */
@@ -57,7 +79,7 @@ final class ConsumeStream
         ServerStream<ConsumeRequest, StreamResponse> stream =
                 new ServerStream<>(call, environment.fallback(), environment.timer());
 
-        return stream.serve(new ConsumeStream(environment, stream, Caller.of(call)));
+        return stream.serve(new ConsumeStream(environment, stream, call));
     }
 
     // Requests
@@ -87,16 +109,20 @@ final class ConsumeStream
             throw RefusedException.invalidArgument("open", "must be set in the first request");
         }
         ConsumeTerms terms = ConsumeTerms.of(request.getOpen());
-        deliveries = new Deliveries(environment, stream, terms, this);
+        openedNanos = nowNanos();
+        window = new Window(terms);
+        deliveries = new Deliveries(environment, stream, terms, window, this);
         stream.sendHeaders();
-        stream.startTicking(HEARTBEAT);
+        stream.startTicking(TICK);
         member.join(terms.membership());
         member.owned().forEach(deliveries::read);
     }
 
     private void commit(List<GrantedPosition> positions) {
         if (!positions.isEmpty()) {
-            positions.forEach(deliveries::committed);
+            if (window.committed(positions, nowNanos())) {
+                ending.ifPresent(end -> end.drain().committed(nowNanos()));
+            }
             member.processed(positions);
         }
     }
@@ -152,12 +178,14 @@ final class ConsumeStream
 
     @Override
     public boolean isOpen() {
-        return !leaving && member.mayProcess();
+        return !leaving
+                && member.mayProcess()
+                && ending.filter(end -> end.drain().holdsRecords()).isEmpty();
     }
 
     @Override
     public boolean deliver(GrantedPosition next) {
-        lastSentNanos = environment.clock().nanoTime();
+        lastSentNanos = nowNanos();
         return member.deliver(next);
     }
 
@@ -167,7 +195,7 @@ final class ConsumeStream
     }
 
     private void send(ConsumeResponse response) {
-        lastSentNanos = environment.clock().nanoTime();
+        lastSentNanos = nowNanos();
         deliveries.send(response);
     }
 
@@ -175,24 +203,84 @@ final class ConsumeStream
 
     @Override
     public boolean proceed() {
-        if (deliveries != null) {
+        if (ending.isPresent() && isDrained(ending.get().drain())) {
+            end(ending.get().why(), ending.get().redirects());
+        } else if (deliveries != null) {
             deliveries.run();
         }
         return true;
     }
 
-    @Override
-    public void onTick() {
-        deliveries.onTick();
-        if (environment.clock().nanoTime() - lastSentNanos >= HEARTBEAT.toNanos()) {
-            send(ConsumeResponse.getDefaultInstance());
-        }
+    private boolean isDrained(Drain drain) {
+        return !leaving && ((window.isEmpty() && member.isStored()) || drain.isOverdue(nowNanos()));
     }
 
     @Override
+    public void onTick() {
+        deliveries.onTick();
+        window.onTick(nowNanos());
+        ending.ifPresent(end -> end.drain().onTick(nowNanos()));
+        if (nowNanos() - lastSentNanos >= HEARTBEAT.toNanos()) {
+            send(ConsumeResponse.getDefaultInstance());
+        }
+        endIfCutOff();
+    }
+
+    /**
+     * Sends the client to another broker if this one cannot serve it (C3). Each stream gets a
+     * session timeout, so that a client which knows no other broker reads what this one can reach.
+     */
+    private void endIfCutOff() {
+        if (member.hasLostCoordinator()) {
+            end(cutOff("gets no answer from the coordinator of the group"), true);
+            return;
+        }
+        Optional<String> obstacle =
+                environment.reachability().findObstacle(deliveries.partitions());
+        if (obstacle.isPresent()
+                && nowNanos() - openedNanos >= Reachability.SILENCE.toNanos()
+                && ending.filter(Ending::redirects).isEmpty()) {
+            Drain drain = Drain.urgent(window, nowNanos());
+            ending = Optional.of(new Ending(cutOff(obstacle.get()), drain, true));
+        }
+    }
+
+    private static LogFailure cutOff(String obstacle) {
+        return LogFailure.of(
+                LogError.RECONNECT,
+                "this broker " + obstacle + "; open the stream at another broker");
+    }
+
+    /**
+     * Lets an old stream wait for the client's commits (C2). A call whose token has expired is
+     * closed already, and {@link #release} follows at once.
+     */
+    @Override
     public void onLifetimeEnd(LogFailure why) {
         clientMayRun = true; // it joins again through another connection
+        if (why.error() != LogError.RECONNECT || deliveries == null) {
+            end(why, false);
+            return;
+        }
+        stopping.close();
+        stopping = lifetime.whenStopping(stop -> stream.later(() -> end(stop, false)));
+        if (ending.isEmpty()) {
+            ending = Optional.of(new Ending(why, Drain.patient(window, nowNanos()), false));
+        }
+    }
+
+    /** Ends the stream of a client that continues on another one. */
+    private void end(LogFailure why, boolean redirects) {
+        clientMayRun = true;
+        if (redirects && environment.reachability().hasOtherBrokers()) {
+            LOG.info("sending a member of group {} away: {}", member.groupId(), why.message());
+            redirect.run();
+        }
         stream.end(StatusTranslator.toStatus(why));
+    }
+
+    private long nowNanos() {
+        return environment.clock().nanoTime();
     }
 
     @Override
@@ -203,6 +291,7 @@ final class ConsumeStream
 
     @Override
     public void release() {
+        stopping.close();
         member.close(clientMayRun);
         if (deliveries != null) {
             deliveries.release();

@@ -18,6 +18,7 @@ import java.util.List;
  * @param decoded whether the client gets single records instead of batches
  * @param maxUncommittedBytes bytes that may be delivered and not committed
  * @param maxUncommittedRecords the same for records
+ * @param paced whether the client chose neither limit, so that its pace decides (C1)
  */
 record ConsumeTerms(
         Membership membership,
@@ -26,7 +27,8 @@ record ConsumeTerms(
         int maxMessageBytes,
         List<Compression> accepted,
         long maxUncommittedBytes,
-        long maxUncommittedRecords) {
+        long maxUncommittedRecords,
+        boolean paced) {
     private static final int DEFAULT_RESPONSE_BYTES = 256 << 10;
     private static final int DEFAULT_UNCOMMITTED_BYTES = 1 << 20;
 
@@ -55,7 +57,8 @@ record ConsumeTerms(
                         "open.max_uncommitted_bytes",
                         open.getMaxUncommittedBytes(),
                         DEFAULT_UNCOMMITTED_BYTES),
-                uncommittedRecords == 0 ? Long.MAX_VALUE : uncommittedRecords);
+                uncommittedRecords == 0 ? Long.MAX_VALUE : uncommittedRecords,
+                uncommittedRecords == 0 && open.getMaxUncommittedBytes() == 0);
     }
 
     private static int notNegative(String field, int value) throws RefusedException {
@@ -70,7 +73,7 @@ record ConsumeTerms(
     }
 
     /** Returns the request that reads a partition from the position on. */
-    FetchOpen fetch(GrantedPosition from) {
+    FetchOpen.Builder fetch(GrantedPosition from) {
         return FetchOpen.newBuilder()
                 .setTopic(from.partition().topic())
                 .setPartition(from.partition().partition())
@@ -81,7 +84,6 @@ record ConsumeTerms(
                 .setDelivery(decoded ? Delivery.DELIVERY_RECORDS : Delivery.DELIVERY_BATCHES)
                 .setMaxResponseBytes(maxResponseBytes)
                 .setMaxMessageBytes(maxMessageBytes)
-                .addAllAcceptCompression(accepted)
-                .build();
+                .addAllAcceptCompression(accepted);
     }
 }

@@ -7,10 +7,13 @@ import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.ConsumedRecord;
+import io.taffrail.api.v1.Demand;
+import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.fetch.FetchSlots;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.RefusedException;
@@ -18,10 +21,12 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -48,13 +53,14 @@ final class Deliveries implements FetchSlots.Receiver {
     private static final class Reading {
         GrantedPosition next;
         int slot;
+        long creditRecords; // of the slot, if the stream is paced
 
         Reading(GrantedPosition next) {
             this.next = next;
         }
     }
 
-    /** Records that a leader sent, and that exceed the client's limit of uncommitted records. */
+    /** Records that a leader sent, and that are too many for one response. */
     private record Rest(
             Reading reading,
             GrantedPosition next,
@@ -66,8 +72,8 @@ final class Deliveries implements FetchSlots.Receiver {
     private final ConsumeTerms terms;
     private final Gate gate;
     private final FetchSlots slots;
-    private final Uncommitted uncommitted;
-    private final Map<TopicPartition, Reading> readings = new HashMap<>();
+    private final Window window;
+    private final Map<TopicPartition, Reading> readings = new LinkedHashMap<>();
     private final Map<Integer, Reading> bySlot = new HashMap<>();
     private Optional<Rest> rest = Optional.empty();
     private int lastSlot;
@@ -76,17 +82,21 @@ final class Deliveries implements FetchSlots.Receiver {
             ConsumeEnvironment environment,
             ServerStream<?, StreamResponse> stream,
             ConsumeTerms terms,
+            Window window,
             Gate gate) {
         this.environment = environment;
         this.stream = stream;
         this.terms = terms;
         this.gate = gate;
         this.slots = environment.fetch().slots(stream, this);
-        this.uncommitted =
-                new Uncommitted(terms.maxUncommittedBytes(), terms.maxUncommittedRecords());
+        this.window = window;
     }
 
     // Partitions
+
+    Set<TopicPartition> partitions() {
+        return readings.keySet();
+    }
 
     void read(GrantedPosition from) {
         stop(from.partition());
@@ -98,10 +108,32 @@ final class Deliveries implements FetchSlots.Receiver {
     private void open(Reading reading) {
         reading.slot = ++lastSlot;
         bySlot.put(reading.slot, reading);
+        FetchOpen.Builder open = terms.fetch(reading.next);
+        if (terms.paced()) {
+            reading.creditRecords = window.pace().responseRecords();
+            open.setDemand(Demand.newBuilder().setRecords(reading.creditRecords));
+        }
         try {
-            slots.open(reading.slot, terms.fetch(reading.next));
+            slots.open(reading.slot, open.build());
         } catch (RefusedException e) {
             gate.fail(StatusTranslator.toStatus(e.failure()));
+        }
+    }
+
+    /**
+     * Grants the slot credit for one response that fits the pace. So the records that a slow client
+     * cannot take stay in the log, and its partitions take short turns.
+     */
+    private void renewCredit(Reading reading, long spentRecords) {
+        reading.creditRecords -= spentRecords;
+        long missing = window.pace().responseRecords() - reading.creditRecords;
+        if (terms.paced() && missing > 0) {
+            reading.creditRecords += missing;
+            try {
+                slots.grant(reading.slot, Demand.newBuilder().setRecords(missing).build());
+            } catch (RefusedException e) {
+                throw new IllegalStateException("a slot refused the credit " + missing, e);
+            }
         }
     }
 
@@ -122,11 +154,7 @@ final class Deliveries implements FetchSlots.Receiver {
     /** Stops reading a partition whose delivered records will not be committed. */
     void forget(TopicPartition partition) {
         stop(partition);
-        uncommitted.forget(partition);
-    }
-
-    void committed(GrantedPosition position) {
-        uncommitted.committed(position);
+        window.forget(partition);
     }
 
     /** Sends what the client may get now. */
@@ -138,7 +166,7 @@ final class Deliveries implements FetchSlots.Receiver {
     }
 
     private boolean mayDeliver() {
-        return gate.isOpen() && uncommitted.hasRoom();
+        return gate.isOpen() && window.hasRoom();
     }
 
     void send(ConsumeResponse response) {
@@ -168,7 +196,8 @@ final class Deliveries implements FetchSlots.Receiver {
             return;
         }
         GrantedPosition next = reading.next.at(GroupPositionTranslator.toModel(found.getNext()));
-        if (terms.decoded() && found.getCostRecords() > uncommitted.recordsLeft()) {
+        renewCredit(reading, found.getCostRecords());
+        if (terms.decoded() && found.getCostRecords() > window.maxResponseRecords()) {
             FetchResponse whole = (FetchResponse) response.toMessage();
             response.close();
             rest =
@@ -185,7 +214,8 @@ final class Deliveries implements FetchSlots.Receiver {
             response.close();
             return;
         }
-        uncommitted.delivered(next, found.getCostBytes(), found.getCostRecords());
+        window.delivered(
+                next, found.getCostBytes(), found.getCostRecords(), environment.clock().nanoTime());
         slots.send(
                 response.withHeader(
                         delivered(next, found.getHighWatermark())
@@ -218,7 +248,7 @@ final class Deliveries implements FetchSlots.Receiver {
     /** Sends as many of the remaining records as the client may get. */
     private void sendRest() {
         Rest from = rest.orElseThrow();
-        int count = (int) Math.min(from.records().size(), uncommitted.recordsLeft());
+        int count = (int) Math.min(from.records().size(), window.maxResponseRecords());
         List<ConsumedRecord> sent = from.records().subList(0, count);
         boolean all = count == from.records().size();
         GrantedPosition next = all ? from.next() : from.next().at(after(sent.get(count - 1)));
@@ -235,7 +265,7 @@ final class Deliveries implements FetchSlots.Receiver {
             return;
         }
         long bytes = sent.stream().mapToLong(ConsumedRecord::getSerializedSize).sum();
-        uncommitted.delivered(next, bytes, count);
+        window.delivered(next, bytes, count, environment.clock().nanoTime());
         send(delivered(next, from.highWatermark()).addAllRecords(sent).build());
     }
 
@@ -255,12 +285,30 @@ final class Deliveries implements FetchSlots.Receiver {
                 failure.flatMap(why -> Gaps.nearest(reading.next.position(), why));
         if (nearest.isPresent()) {
             skip(reading, nearest.get(), last.getHighWatermark());
+        } else if (failure.filter(why -> neverHadEpoch(reading.next, why)).isPresent()) {
+            long offset = reading.next.position().offset();
+            reading.next = reading.next.at(new LogPosition(offset, OptionalInt.empty()));
+            open(reading);
         } else if (isPassing(last.getClosed(), failure)) {
             Duration delay = failure.flatMap(LogFailure::retryDelay).orElse(READ_AGAIN);
             after(delay, () -> reopen(reading));
         } else {
             gate.fail(last.getClosed());
         }
+    }
+
+    /**
+     * Returns whether a read failed only because of its leader epoch, which no retry heals (P14).
+     */
+    private boolean neverHadEpoch(GrantedPosition from, LogFailure why) {
+        int epoch = from.position().leaderEpoch().orElse(0);
+        return why.error() == LogError.UNKNOWN_TOPIC
+                && environment
+                        .cluster()
+                        .image()
+                        .partition(from.partition().topicId(), from.partition().partition())
+                        .filter(partition -> partition.leaderEpoch() < epoch)
+                        .isPresent();
     }
 
     /**

@@ -22,6 +22,7 @@ import io.taffrail.model.group.GrantedPosition;
 import io.taffrail.model.group.MemberState;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +36,9 @@ final class GroupMember implements GroupAccess.Listener {
     private static final int MAX_REJOIN_DELAY_MS = 200; // G14
     private static final int COMMIT_RETRY_MS = 100;
     private static final int MAX_COMMITS = 10_000;
+
+    /** Time in which the coordinator learns that the last stream of a member has ended. */
+    private static final int OVERTAKING_MS = 1_000;
 
     /** Stream of the client. */
     interface Owner {
@@ -69,6 +73,8 @@ final class GroupMember implements GroupAccess.Listener {
     private boolean joined;
     private boolean leaving;
     private boolean committing;
+    private long answeredMs; // by the coordinator
+    private OptionalLong nameTakenSinceMs = OptionalLong.empty();
 
     GroupMember(
             ConsumeEnvironment environment, ServerStream<?, ?> stream, Caller caller, Owner owner) {
@@ -76,6 +82,10 @@ final class GroupMember implements GroupAccess.Listener {
         this.stream = stream;
         this.caller = caller;
         this.owner = owner;
+    }
+
+    String groupId() {
+        return membership.getGroupId();
     }
 
     /** Returns the partitions that the member owns, each with its next position. */
@@ -92,6 +102,15 @@ final class GroupMember implements GroupAccess.Listener {
         return joined && state.mayProcess(nowMs());
     }
 
+    /** Returns whether the group has stored all that the client has committed. */
+    boolean isStored() {
+        return state.uncommitted().isEmpty();
+    }
+
+    boolean hasLostCoordinator() {
+        return nowMs() - answeredMs >= Reachability.SILENCE.toMillis();
+    }
+
     /**
      * Joins the group.
      *
@@ -99,6 +118,7 @@ final class GroupMember implements GroupAccess.Listener {
      */
     void join(Membership terms) throws RefusedException {
         membership = terms;
+        answeredMs = nowMs();
         GroupPositionTranslator.toModel("open.membership.owned", terms.getOwnedList())
                 .forEach(state::resume);
         open(terms);
@@ -130,6 +150,8 @@ final class GroupMember implements GroupAccess.Listener {
         if (stream.isOver()) {
             return;
         }
+        answeredMs = nowMs();
+        nameTakenSinceMs = OptionalLong.empty();
         state.heard(nowMs());
         if (response.hasJoined()) {
             state.joined(response.getJoined().getSessionTimeoutMs(), nowMs());
@@ -173,13 +195,54 @@ final class GroupMember implements GroupAccess.Listener {
         if (stream.isOver()) {
             return;
         }
-        if (why.getCode() != Code.UNAVAILABLE.value() || leaving) {
+        if (!isOutage(why)) {
+            answeredMs = nowMs();
+        }
+        if (leaving || !mayJoinLater(why)) {
             owner.onOver(why);
             return;
         }
         LOG.debug(
                 "a member of group {} joins again: {}", membership.getGroupId(), why.getMessage());
-        after(Math.floorMod(environment.clock().nanoTime(), MAX_REJOIN_DELAY_MS), this::rejoin);
+        long jitterMs = Math.floorMod(environment.clock().nanoTime(), MAX_REJOIN_DELAY_MS);
+        after(isOutage(why) ? jitterMs : MAX_REJOIN_DELAY_MS + jitterMs, this::rejoin);
+    }
+
+    private boolean mayJoinLater(Status why) {
+        Optional<LogFailure> failure = StatusTranslator.fromStatus(why);
+        if (failure.isPresent() && failure.get().error() == LogError.MEMBER_EXISTS) {
+            return mayBeOwnPredecessor(failure.get());
+        }
+        return joined ? isPassing(why) : isOutage(why);
+    }
+
+    /**
+     * Returns whether the member that has the name may be this client on its last stream (C4). A
+     * delay below the session timeout says that this member is missing, and will be removed (G11).
+     */
+    private boolean mayBeOwnPredecessor(LogFailure exists) {
+        if (nameTakenSinceMs.isEmpty()) {
+            nameTakenSinceMs = OptionalLong.of(nowMs());
+        }
+        return nowMs() - nameTakenSinceMs.getAsLong() < OVERTAKING_MS
+                || exists.retryDelay()
+                        .filter(delay -> delay.compareTo(Reachability.SILENCE) < 0)
+                        .isPresent();
+    }
+
+    /**
+     * Returns whether the coordinator or its replicas did not answer. A repeated commit is safe.
+     */
+    private static boolean isOutage(Status why) {
+        return why.getCode() == Code.UNAVAILABLE.value()
+                || why.getCode() == Code.DEADLINE_EXCEEDED.value();
+    }
+
+    private static boolean isPassing(Status why) {
+        return isOutage(why)
+                || StatusTranslator.fromStatus(why)
+                        .filter(known -> known.error().retriable())
+                        .isPresent();
     }
 
     // Requests of the client
@@ -192,9 +255,12 @@ final class GroupMember implements GroupAccess.Listener {
     }
 
     private void commit() {
-        if (committing || leaving) {
-            return;
+        if (!committing && !leaving) {
+            store();
         }
+    }
+
+    private void store() {
         List<GrantedPosition> positions = state.uncommitted();
         if (positions.isEmpty()) {
             return;
@@ -225,21 +291,26 @@ final class GroupMember implements GroupAccess.Listener {
 
     private void committed(
             List<GrantedPosition> positions, CommitResponse response, Throwable thrown) {
-        committing = false;
         if (thrown != null) {
             LOG.debug("a commit of group {} failed", membership.getGroupId(), thrown);
             Optional<LogFailure> failure = StatusTranslator.fromException(thrown);
-            if (failure.isPresent() && !failure.get().error().retriable()) {
+            if (failure.isPresent() && !isPassing(StatusTranslator.toStatus(failure.get()))) {
                 owner.onOver(StatusTranslator.toStatus(failure.get()));
             } else {
-                after(COMMIT_RETRY_MS, this::commit);
+                after(COMMIT_RETRY_MS, this::commitNext);
             }
             return;
         }
+        boolean repeats = false;
         for (int i = 0; i < positions.size(); i++) {
             GrantedPosition position = positions.get(i);
             if (response.getResults(i).getCode() == Code.OK.value()) {
                 state.committed(position);
+            } else if (isPassing(response.getResults(i))) {
+                repeats = true;
+            } else if (!isLoss(response.getResults(i))) {
+                owner.onOver(response.getResults(i));
+                return;
             } else {
                 LOG.debug("{} was not committed: {}", position, response.getResults(i));
                 if (state.lost(position)) { // else the member may have a newer grant by now
@@ -247,7 +318,24 @@ final class GroupMember implements GroupAccess.Listener {
                 }
             }
         }
-        commit(); // what the client has processed meanwhile
+        if (repeats) {
+            after(COMMIT_RETRY_MS, this::commitNext);
+        } else {
+            commitNext();
+        }
+    }
+
+    private static boolean isLoss(Status result) {
+        return StatusTranslator.fromStatus(result)
+                .map(LogFailure::error)
+                .filter(error -> error == LogError.GRANT_LOST || error == LogError.UNKNOWN_TOPIC)
+                .isPresent();
+    }
+
+    /** Commits what is left, and what the client has processed meanwhile. */
+    private void commitNext() {
+        committing = false;
+        commit();
     }
 
     /** Ends the membership. Its positions are stored with it. */
@@ -275,8 +363,9 @@ final class GroupMember implements GroupAccess.Listener {
      * @param mayRun whether the client may not know that yet
      */
     void close(boolean mayRun) {
+        store(); // positions that waited behind the commit in progress
         if (link != null && mayRun) {
-            link.abandon();
+            link.dismiss();
         } else if (link != null) {
             link.disconnect();
         }

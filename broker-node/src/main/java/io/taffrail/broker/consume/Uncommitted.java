@@ -19,6 +19,7 @@ final class Uncommitted {
     private final Map<TopicPartition, Deque<Delivered>> delivered = new HashMap<>();
     private long bytes;
     private long records;
+    private int responseCount;
 
     Uncommitted(long maxBytes, long maxRecords) {
         this.maxBytes = maxBytes;
@@ -27,6 +28,14 @@ final class Uncommitted {
 
     boolean hasRoom() {
         return bytes < maxBytes && records < maxRecords;
+    }
+
+    long records() {
+        return records;
+    }
+
+    int responses() {
+        return responseCount;
     }
 
     /** Returns how many more records the client may get. */
@@ -40,6 +49,7 @@ final class Uncommitted {
                 .add(new Delivered(next.grant(), next.position().offset(), costBytes, costRecords));
         bytes += costBytes;
         records += costRecords;
+        responseCount++;
     }
 
     /**
@@ -69,6 +79,7 @@ final class Uncommitted {
             responses.addFirst(after);
             bytes += after.bytes();
             records += after.records();
+            responseCount++;
         }
         if (responses.isEmpty()) {
             delivered.remove(to.partition());
@@ -84,5 +95,6 @@ final class Uncommitted {
     private void remove(Delivered response) {
         bytes -= response.bytes();
         records -= response.records();
+        responseCount--;
     }
 }

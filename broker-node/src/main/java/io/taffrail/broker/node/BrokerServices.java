@@ -15,6 +15,7 @@ import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.TracesConfig;
 import io.taffrail.broker.consume.ConsumeEnvironment;
 import io.taffrail.broker.consume.ConsumeMethod;
+import io.taffrail.broker.consume.Reachability;
 import io.taffrail.broker.coordinator.GroupFigures;
 import io.taffrail.broker.coordinator.GroupService;
 import io.taffrail.broker.fetch.FetchEnvironment;
@@ -104,10 +105,16 @@ final class BrokerServices implements AutoCloseable {
     }
 
     private ServerMethodDefinition<?, ?> consume() {
+        Reachability reachability =
+                new Reachability(
+                        setting.brokerId(), links.cluster(), links.peers(), setting.clock());
+        reachability.start();
         return ConsumeMethod.definition(
                 new ConsumeEnvironment(
                         groups.access(),
                         fetch,
+                        links.cluster(),
+                        reachability,
                         setting.threads().workers(),
                         setting.threads().timer(),
                         setting.clock()));
