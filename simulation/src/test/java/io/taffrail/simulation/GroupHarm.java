@@ -2,12 +2,16 @@
 package io.taffrail.simulation;
 
 import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.ResetGroupOffsetsRequest;
 import io.taffrail.api.v1.ResetGroupOffsetsResponse;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.model.LogError;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
@@ -18,12 +22,14 @@ import java.util.concurrent.TimeUnit;
 final class GroupHarm {
     private static final int MOST_MEMBERS = 4;
     private static final int DEADLINE_S = 5;
+    private static final int SHORTEST_AGE_MS = 8_000;
 
     /** Longer than a session timeout, so that some paused members are removed. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(13);
 
     private final SimCluster cluster;
     private final SimChance chance;
+    private long youngUntilMs;
 
     GroupHarm(SimCluster cluster, SimChance chance) {
         this.cluster = cluster;
@@ -83,6 +89,51 @@ final class GroupHarm {
 
     void breakStream(Runnable happened) {
         chance.oneOf(group().members()).reconnect();
+        happened.run();
+    }
+
+    void slowDown(Runnable happened) {
+        SimMember member = chance.oneOf(group().members());
+        if (!(member instanceof SimLoopMember)) {
+            cluster.world().note(member + " is replaced by a slow one");
+            group().members().remove(member);
+            member.kill();
+            ConsumeOpen.Builder options = ConsumeOpen.newBuilder();
+            options.getMembershipBuilder().setMemberId(member.name());
+            group().startLoop(options, 30 + chance.random().nextInt(21));
+            happened.run();
+        }
+    }
+
+    void ageStreams(Runnable happened) {
+        if (group().nowMs() >= youngUntilMs) {
+            cluster.world().note("the streams of the members are old");
+            youngUntilMs = group().nowMs() + SHORTEST_AGE_MS;
+            group().streams().endLifetimes(LogError.RECONNECT);
+            happened.run();
+        }
+    }
+
+    /**
+     * Blocks the packets of a member's broker to the next broker, the controllers, or all nodes.
+     */
+    void cutBroker(Runnable happened) {
+        Optional<SimBroker> broker = group().streams().newestBroker();
+        if (broker.isEmpty()
+                || group().invariants().claims().isEmpty()
+                || cluster.world().network().isDisturbed()) {
+            return;
+        }
+        int from = broker.get().id();
+        SimNode next = cluster.brokers().get((from + 1) % cluster.brokers().size());
+        List<SimNode> others =
+                chance.oneOf(
+                        List.of(
+                                List.of(next),
+                                List.copyOf(cluster.controllers()),
+                                cluster.nodes()));
+        cluster.world().note(broker.get() + " no longer reaches " + others);
+        others.forEach(other -> cluster.world().network().cut(from, other.id()));
         happened.run();
     }
 

@@ -35,9 +35,9 @@ import java.util.Queue;
 import java.util.Set;
 
 /**
- * Checks of invariants 1 to 5 of docs/groups.md in a cluster. They compare the committed log of the
- * group, as replicas store it, with the decisions of coordinators and the actions of members. Only
- * the first violation is reported.
+ * Checks of invariants 1 to 5 and 7 of docs/groups.md in a cluster. They compare the committed log
+ * of the group, as replicas store it, with the decisions of coordinators and the actions of
+ * members. Only the first violation is reported.
  */
 final class GroupInvariants {
     private record Written(long offset, List<GroupRecord> records) {}
@@ -49,7 +49,7 @@ final class GroupInvariants {
      */
     private record Action(long committedEnd, Runnable check) {}
 
-    private record Processor(SimMember member, long grant) {}
+    private record Processor(SimMember member, long grant, long sinceMs) {}
 
     private final SimCluster cluster;
     private final GroupChecks checks = new GroupChecks(this::exists);
@@ -58,6 +58,7 @@ final class GroupInvariants {
     private final Queue<Action> actions = new ArrayDeque<>();
     private final Map<PartitionId, Processor> newest = new HashMap<>();
     private final Set<Long> reportedLost = new HashSet<>(); // grants
+    private Optional<GroupProgress> progress = Optional.empty();
     private long readEnd;
     private boolean violated;
 
@@ -84,6 +85,15 @@ final class GroupInvariants {
     /** Returns the committed batches. */
     List<Batch> log() {
         return log;
+    }
+
+    /** Adds the time limits of invariants 5 and 7, for faults that stop no process. */
+    void requireProgress() {
+        progress = Optional.of(new GroupProgress());
+    }
+
+    private long nowMs() {
+        return cluster.group().orElseThrow().nowMs();
     }
 
     // Coordinators
@@ -141,10 +151,12 @@ final class GroupInvariants {
         later(() -> checks.processed(partition, under.grant(), offset));
         Processor before = newest.get(partition);
         if (before == null || before.grant() < under.grant()) {
-            newest.put(partition, new Processor(member, under.grant()));
+            newest.put(partition, new Processor(member, under.grant(), nowMs()));
         } else if (before.member() != member) {
             boolean allowed =
                     before.grant() > under.grant()
+                            && (progress.isEmpty()
+                                    || nowMs() - before.sinceMs() <= SimGroup.SESSION_MS)
                             && (member.mayBeReplaced() || reportedLost.contains(under.grant()));
             later(() -> check(allowed, "%s processes %s after %s", member, under, before));
         }
@@ -193,9 +205,18 @@ final class GroupInvariants {
                     actions.remove().check().run();
                 }
             } while (checkNextBatch());
+            progress.ifPresent(this::checkProgress);
         } catch (BrokenInvariantException e) {
             violated = true;
             cluster.world().failed("invariant of groups", e);
+        }
+    }
+
+    private void checkProgress(GroupProgress required) {
+        for (var claim : claims().entrySet()) {
+            PartitionId id = claim.getKey();
+            long end = cluster.invariants().committedEnd(id.topicId(), id.partition());
+            required.checkStep(id, claim.getValue(), end, nowMs());
         }
     }
 

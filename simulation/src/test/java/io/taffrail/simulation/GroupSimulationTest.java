@@ -2,6 +2,7 @@
 package io.taffrail.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.taffrail.broker.group.GroupBug;
 import io.taffrail.testsupport.BuildSlice;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class GroupSimulationTest {
     private static final Duration FAULTS_LAST = Duration.ofSeconds(15);
+    private static final Duration SLOWNESS_LASTS = Duration.ofSeconds(50);
     private static final Set<SimFault> OF_GROUPS = SimFault.ofGroupsAnd(Set.of());
     private static final Set<SimFault> ALL = SimFault.ofGroupsAnd(SimFault.all());
     private static final int SEEDS = Integer.getInteger("simulation.group.seeds", 50);
@@ -57,6 +59,29 @@ final class GroupSimulationTest {
         Set<SimFault> done = EnumSet.noneOf(SimFault.class);
         LongStream.rangeClosed(1, SEEDS).forEach(seed -> done.addAll(holds(seed)));
         assertThat(done).isEqualTo(ALL);
+    }
+
+    /** Runs a seed with slow members. It has ageing streams, a lasting cut, or both. */
+    private static void progresses(long seed) {
+        Set<SimFault> faults = SimFault.allowingProgress();
+        if (seed % 3 != 0) {
+            faults.remove(seed % 3 == 1 ? SimFault.LASTING_CUT : SimFault.STREAMS_AGE);
+        }
+        SimOptions options = SimOptions.USUAL.withGroup(GroupBug.NONE);
+        SimRun run = SimRun.of(seed, options, PlantedBug.NONE, faults, SLOWNESS_LASTS);
+        assertThat(run.wrong()).describedAs(() -> run.wrong() + " in " + run.report()).isEmpty();
+        assertThat(run.done()).containsOnlyKeys(faults);
+    }
+
+    @Test
+    void slowMembersProgressThroughAgeingStreamsAndCuts() {
+        progresses(Long.getLong("simulation.seed", 1L + BuildSlice.of(SEEDS)));
+    }
+
+    @Tag("soak")
+    @Test
+    void slowMembersProgressForLong() {
+        assertAll(LongStream.rangeClosed(1, SEEDS).mapToObj(seed -> () -> progresses(seed)));
     }
 
     @Test

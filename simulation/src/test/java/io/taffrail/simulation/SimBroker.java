@@ -152,7 +152,10 @@ public final class SimBroker extends SimNode {
                         new NodeMetrics(new SimpleMeterRegistry()),
                         why -> died(started, why));
         broker = Optional.of(made);
-        host().listen(started, made.services());
+        host().listen(
+                        started,
+                        group.map(present -> present.streams().watch(this, made.services()))
+                                .orElseGet(made::services));
         made.join(isReady -> ready = isReady);
     }
 

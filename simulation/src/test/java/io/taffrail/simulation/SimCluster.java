@@ -160,6 +160,9 @@ public final class SimCluster {
     /** Runs clients and {@code faults} together, for {@code time} or until {@code enough} holds. */
     public SimNemesis disturb(Set<SimFault> faults, Duration time, BooleanSupplier enough) {
         SimNemesis nemesis = new SimNemesis(this, faults);
+        if (SimFault.allowingProgress().containsAll(faults)) {
+            group.ifPresent(present -> present.invariants().requireProgress());
+        }
         nemesis.start();
         runUntil(enough, time);
         nemesis.stop();
@@ -177,6 +180,7 @@ public final class SimCluster {
         brokers.forEach(SimBroker::makeRoom);
         nodes().forEach(SimNode::start);
         world.scheduler().after(LONGEST_UNDO, () -> nodes().forEach(SimNode::start));
+        group.ifPresent(SimGroup::heal);
         clients.stopProducing();
         table.stop();
         settle("all that was sent is answered", () -> clients.allAnswered() && table.isIdle());

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.stream.LongStream;
 
-/** Member that uses Consume, like the Python program in the README. Checks what is delivered. */
+/** Member that uses Consume with a limit of its own. Checks what is delivered. */
 final class SimConsumeMember extends SimMember {
     private final int maxUncommitted;
     private final Queue<ConsumeResponse> received = new ArrayDeque<>();

@@ -68,6 +68,11 @@ final class SimDoor {
                 Runnable::run);
     }
 
+    /** Turns to the next broker, as a stock channel does that its broker refuses. */
+    void rotate() {
+        door = brokers.get((brokers.indexOf(door) + 1) % brokers.size());
+    }
+
     void moveOn(Optional<LogFailure> said) {
         String leader = said.map(each -> each.metadata().get("leader_address")).orElse(null);
         door = leader == null ? any() : HostPort.parse(leader);

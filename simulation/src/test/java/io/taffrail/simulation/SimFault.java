@@ -69,10 +69,16 @@ public enum SimFault {
     MEMBER_PAUSED,
     /** The stream of a member breaks. */
     MEMBER_RECONNECTS,
+    /** A member is replaced by the loop of the README, with 30 to 50 ms for each record. */
+    SLOW_MEMBER,
+    /** The connections of the members reach their maximum age. */
+    STREAMS_AGE,
     /** The broker that coordinates the group is killed and started again. */
     COORDINATOR_KILLED,
     /** An operator resets the group to the first records. */
-    GROUP_RESET;
+    GROUP_RESET,
+    /** The broker of a member cannot reach some other nodes until the end. Clients reach it. */
+    LASTING_CUT;
 
     private static Set<SimFault> ofClustersExcept(Set<SimFault> excluded) {
         Set<SimFault> faults = EnumSet.range(KILL, DISK_SET_BACK);
@@ -86,6 +92,11 @@ public enum SimFault {
         faults.addAll(EnumSet.of(NEW_PARTITION, TOPIC_MADE_ANEW, RECORDS_DELETED));
         faults.addAll(others);
         return faults;
+    }
+
+    /** Returns the faults during which a group must make progress. */
+    public static Set<SimFault> allowingProgress() {
+        return EnumSet.of(SLOW_MEMBER, STREAMS_AGE, LASTING_CUT);
     }
 
     /** Returns the faults that may never lose an acknowledged record, in any combination. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.broker.coordinator.StoredGroups;
 import io.taffrail.broker.group.BuggyRules;
@@ -31,6 +32,8 @@ final class SimGroup {
     private final GroupBug bug;
     private final GroupInvariants invariants;
     private final List<SimMember> members = new ArrayList<>();
+    private final List<SimLoopMember> loops = new ArrayList<>();
+    private final MemberStreams streams = new MemberStreams();
     private int started;
     private long silencedUntilMs;
 
@@ -56,6 +59,10 @@ final class SimGroup {
     /** Returns the running members. The caller removes those that it ends. */
     List<SimMember> members() {
         return members;
+    }
+
+    MemberStreams streams() {
+        return streams;
     }
 
     long nowMs() {
@@ -89,6 +96,23 @@ final class SimGroup {
                         : new SimConsumeMember(cluster, this, "Consume member " + number, terms);
         members.add(member);
         member.start();
+    }
+
+    /** Starts a member that runs the loop of the README, and needs this time for each record. */
+    SimLoopMember startLoop(ConsumeOpen.Builder options, int recordMs) {
+        options.getMembershipBuilder().setGroupId(NAME).clearTopics().addAllTopics(TOPICS);
+        SimLoopMember member =
+                new SimLoopMember(cluster, this, "loop member " + started++, options.build());
+        member.needs(recordMs);
+        loops.add(member);
+        members.add(member);
+        member.start();
+        return member;
+    }
+
+    /** Makes the slow members fast. */
+    void heal() {
+        loops.forEach(member -> member.needs(0));
     }
 
     /** Checks the invariants. Called after each step. */

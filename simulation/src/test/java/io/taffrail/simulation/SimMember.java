@@ -15,6 +15,7 @@ import io.taffrail.model.group.GrantedPosition;
 import io.taffrail.testsupport.SimulatedExecutor;
 import io.taffrail.testsupport.SimulatedProcess;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -36,6 +37,7 @@ abstract class SimMember {
     private final String name;
     private final Membership.Builder terms;
     private Optional<ClientCall<?, ?>> stream = Optional.empty();
+    private final List<Status.Code> ends = new ArrayList<>();
     private boolean joined;
     private boolean broken; // until it has joined again
     private boolean leaving;
@@ -70,6 +72,11 @@ abstract class SimMember {
     /** Returns the longest silence after which the member tries another broker. */
     abstract long patienceMs();
 
+    /** Returns whether the member works on a response, and requests the next one itself. */
+    boolean isBusy() {
+        return false;
+    }
+
     /** Returns the member id that the process was started with, which may be empty. */
     final String name() {
         return name;
@@ -78,6 +85,11 @@ abstract class SimMember {
     /** Returns the member id if the present stream was accepted. */
     final Optional<String> joinedAs() {
         return joined ? Optional.of(terms.getMemberId()) : Optional.empty();
+    }
+
+    /** Returns the codes with which its streams have ended. */
+    final List<Status.Code> ends() {
+        return ends;
     }
 
     final long nowMs() {
@@ -94,7 +106,9 @@ abstract class SimMember {
     }
 
     private void step() {
-        if (stream.isPresent() && nowMs() - heardMs > patienceMs()) {
+        if (isBusy()) {
+            heardMs = nowMs();
+        } else if (stream.isPresent() && nowMs() - heardMs > patienceMs()) {
             reconnect();
         }
         if (!leaving && nowMs() >= stalledUntilMs) {
@@ -104,7 +118,11 @@ abstract class SimMember {
     }
 
     private void within(int ms, Runnable task) {
-        var unused = thread.schedule(task, 1 + random().nextInt(ms), TimeUnit.MILLISECONDS);
+        after(1 + random().nextInt(ms), task);
+    }
+
+    final void after(int ms, Runnable task) {
+        var unused = thread.schedule(task, ms, TimeUnit.MILLISECONDS);
     }
 
     // The stream
@@ -112,9 +130,11 @@ abstract class SimMember {
     private void connect() {
         if (leaving) {
             kill();
+        } else if (isBusy()) {
+            within(WORK_MS, this::connect);
         } else {
             heardMs = nowMs();
-            door.moveOn(Optional.empty());
+            door.rotate();
             open(terms.clone());
         }
     }
@@ -129,7 +149,9 @@ abstract class SimMember {
                         if (stream.equals(Optional.of(call))) {
                             heardMs = nowMs();
                             receiver.accept(response);
-                            call.request(1);
+                            if (!isBusy()) {
+                                call.request(1);
+                            }
                         }
                     }
 
@@ -154,6 +176,7 @@ abstract class SimMember {
 
     private void ended(Status status) {
         cluster.world().note("the stream of " + this + " ends: " + status);
+        ends.add(status.getCode());
         boolean nameIsTaken = !name.isEmpty() && status.getCode() == Status.Code.ALREADY_EXISTS;
         if (status.getCode() != Status.Code.UNAVAILABLE
                 && !nameIsTaken

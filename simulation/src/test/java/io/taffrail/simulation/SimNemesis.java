@@ -102,6 +102,9 @@ public final class SimNemesis {
             case MEMBER_PAUSED -> group.pause(happened);
             case MEMBER_RECONNECTS -> group.breakStream(happened);
             case COORDINATOR_KILLED -> group.killCoordinator(happened);
+            case SLOW_MEMBER -> group.slowDown(happened);
+            case STREAMS_AGE -> group.ageStreams(happened);
+            case LASTING_CUT -> group.cutBroker(happened);
             case GROUP_RESET -> group.reset(happened);
         }
     }
