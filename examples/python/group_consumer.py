@@ -25,7 +25,10 @@ def consume(
     """Processes records as they arrive. Does not return.
 
     If this program dies between process() and the commit, another consumer of the group processes
-    the same records again.
+    the same records again. The broker delivers about two seconds of work ahead. If one record can
+    take longer than that, set max_uncommitted_records=1 in ConsumeOpen.
+
+    To continue when a broker fails or is cut off, name all brokers: ipv4:ADDRESS:PORT,...
     """
     member = api.Membership(group_id=group, topics=[topic])
     stub = GroupServiceStub(grpc.insecure_channel(broker, KEEPALIVE))
