@@ -156,10 +156,16 @@ public enum LogError {
     BAD_CREDENTIALS(CanonicalCode.UNAUTHENTICATED, NOT_WRITTEN, false),
 
     /**
-     * No rule gives the principal the permission. If it was revoked during the call, earlier
-     * requests may stay unanswered.
+     * No rule gives the principal the permission, or the producer id is not its own. If a
+     * permission was revoked during the call, earlier requests may stay unanswered.
      */
-    ACCESS_DENIED(CanonicalCode.PERMISSION_DENIED, MAYBE_WRITTEN, false, "principal", "permission"),
+    ACCESS_DENIED(
+            CanonicalCode.PERMISSION_DENIED,
+            MAYBE_WRITTEN,
+            false,
+            "principal",
+            "permission",
+            "producer_id"),
 
     // Errors without a reason of their own. Clients receive the status code, but no ErrorInfo.
 

@@ -24,6 +24,9 @@ public interface ActiveController {
 
     CompletableFuture<AllocateProducerIdsResponse> allocateProducerIds(Duration atMost);
 
+    /** Returns the first producer id that no broker had when this was called. */
+    CompletableFuture<Long> nextProducerId(Duration atMost);
+
     CompletableFuture<DescribeQuorumResponse> describeQuorum(Duration atMost);
 
     /** Changes the controllers' group. Completes when the change is done. */

@@ -84,6 +84,14 @@ public final class ControllerClient implements ActiveController {
     }
 
     @Override
+    public CompletableFuture<Long> nextProducerId(Duration atMost) {
+        AllocateProducerIdsRequest request =
+                AllocateProducerIdsRequest.newBuilder().setEmptyBlock(true).build();
+        return ask(stub -> stub.allocateProducerIds(request), clock.nanoTime() + atMost.toNanos())
+                .thenApply(AllocateProducerIdsResponse::getFirstProducerId);
+    }
+
+    @Override
     public CompletableFuture<AllocateProducerIdsResponse> allocateProducerIds(Duration atMost) {
         return ask(
                 stub -> stub.allocateProducerIds(AllocateProducerIdsRequest.getDefaultInstance()),

@@ -36,11 +36,19 @@ final class AppendHandler {
     }
 
     UnaryCall<AppendRequest, AppendResponse> start(
-            ServerCall<Inbound<AppendRequest>, AppendResponse> call, Metadata headers) {
+            ServerCall<Inbound<AppendRequest>, AppendResponse> call,
+            Metadata headers,
+            CallerIds ids) {
         UnaryAnswer<AppendResponse> answer = new UnaryAnswer<>(call, services.observer());
         Deadline deadline = Context.current().getDeadline();
         TraceContext trace = TraceContext.of(headers);
-        return UnaryCall.start(call, answer, message -> handle(message, answer, deadline, trace));
+        return UnaryCall.start(
+                call,
+                answer,
+                message ->
+                        answer.afterCheck(
+                                ids.refusal(message.value().getProducerId()),
+                                () -> handle(message, answer, deadline, trace)));
     }
 
     private void handle(
@@ -61,7 +69,7 @@ final class AppendHandler {
         AppendCall call =
                 new AppendCall(services, writes, terms, answer, deadline, trace, executor);
         var unused =
-                shares(message.value(), executor)
+                shares(message.value(), answer, executor)
                         .thenAccept(call::run)
                         .exceptionally(
                                 thrown -> {
@@ -74,7 +82,8 @@ final class AppendHandler {
      * Assigns the records to partitions. Fails with a {@link RefusedException} if the topic does
      * not exist.
      */
-    private CompletableFuture<List<AppendShare>> shares(AppendRequest request, Executor executor) {
+    private CompletableFuture<List<AppendShare>> shares(
+            AppendRequest request, UnaryAnswer<?> answer, Executor executor) {
         if (request.hasPartition()) {
             return CompletableFuture.completedFuture(List.of(everything(request)));
         }
@@ -84,8 +93,9 @@ final class AppendHandler {
         }
         // The topic may be newer than this broker's metadata. Looking for a partition waits for
         // newer metadata.
-        return services.partitions()
-                .find(query(request.getTopic(), 0, OptionalInt.empty()))
+        PartitionQuery first = query(request.getTopic(), 0, OptionalInt.empty());
+        return answer.unlessCancelled(
+                        services.partitions().find(first), PartitionLookup.Failed::new)
                 .thenApplyAsync(lookup -> routeAfter(lookup, request), executor);
     }
 

@@ -22,12 +22,13 @@ final class InitProducerHandler {
     }
 
     UnaryCall<InitProducerRequest, InitProducerResponse> start(
-            ServerCall<Inbound<InitProducerRequest>, InitProducerResponse> call) {
+            ServerCall<Inbound<InitProducerRequest>, InitProducerResponse> call, CallerIds ids) {
         UnaryAnswer<InitProducerResponse> answer = new UnaryAnswer<>(call, observer);
-        return UnaryCall.start(call, answer, request -> handle(request.value(), answer));
+        return UnaryCall.start(call, answer, request -> handle(request.value(), ids, answer));
     }
 
-    private void handle(InitProducerRequest request, UnaryAnswer<InitProducerResponse> answer) {
+    private void handle(
+            InitProducerRequest request, CallerIds ids, UnaryAnswer<InitProducerResponse> answer) {
         try {
             requireValid(request);
         } catch (RefusedException e) {
@@ -37,9 +38,11 @@ final class InitProducerHandler {
         // After the last possible epoch, no other could fence it. The producer gets a new id
         // instead.
         if (request.hasProducerId() && request.getProducerEpoch() < Integer.MAX_VALUE) {
-            answer.give(identity(request.getProducerId(), request.getProducerEpoch() + 1));
+            InitProducerResponse next =
+                    identity(request.getProducerId(), request.getProducerEpoch() + 1);
+            answer.afterCheck(ids.refusal(next.getProducerId()), () -> answer.give(next));
         } else {
-            giveNew(answer);
+            giveNew(ids, answer);
         }
     }
 
@@ -60,10 +63,11 @@ final class InitProducerHandler {
         }
     }
 
-    private void giveNew(UnaryAnswer<InitProducerResponse> answer) {
+    private void giveNew(CallerIds ids, UnaryAnswer<InitProducerResponse> answer) {
         var unused =
                 producerIds
                         .next()
+                        .thenApply(ids::idFor)
                         .whenComplete(
                                 (id, thrown) -> {
                                     if (thrown == null) {

@@ -9,6 +9,7 @@ import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.InitProducerRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.ProduceRequest;
+import io.taffrail.broker.security.CallRights;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -20,9 +21,12 @@ public final class ProduceMethods {
     private final OpenWrites writes = new OpenWrites();
     private final AppendHandler append;
     private final InitProducerHandler initProducer;
+    private final AllocatedIds allocated;
 
     public ProduceMethods(ProduceServices services) {
         this.services = services;
+        this.allocated =
+                new AllocatedIds(services.controller(), services.timer(), services.clock());
         this.append = new AppendHandler(services, writes);
         this.initProducer =
                 new InitProducerHandler(
@@ -34,19 +38,23 @@ public final class ProduceMethods {
     public ServerMethodDefinition<?, ?> produce() {
         return ServerMethodDefinition.create(
                 reading(LogServiceGrpc.getProduceMethod(), ProduceRequest.parser()),
-                (call, headers) -> ProduceStream.start(call, services, writes));
+                (call, headers) -> ProduceStream.start(call, services, writes, callerIds()));
     }
 
     public ServerMethodDefinition<?, ?> append() {
         return ServerMethodDefinition.create(
                 reading(LogServiceGrpc.getAppendMethod(), AppendRequest.parser()),
-                (call, headers) -> append.start(call, headers));
+                (call, headers) -> append.start(call, headers, callerIds()));
     }
 
     public ServerMethodDefinition<?, ?> initProducer() {
         return ServerMethodDefinition.create(
                 reading(LogServiceGrpc.getInitProducerMethod(), InitProducerRequest.parser()),
-                (call, headers) -> initProducer.start(call));
+                (call, headers) -> initProducer.start(call, callerIds()));
+    }
+
+    private CallerIds callerIds() {
+        return new CallerIds(CallRights.current(), allocated);
     }
 
     /**

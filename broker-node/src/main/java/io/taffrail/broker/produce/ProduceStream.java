@@ -33,6 +33,7 @@ final class ProduceStream
 
     private final ProduceServices services;
     private final OpenWrites writes;
+    private final CallerIds ids;
     private final ServerStream<Inbound<ProduceRequest>, ProduceResponse> stream;
     private final ProduceAnswers answers;
     private final InboundFlow flow;
@@ -43,12 +44,17 @@ final class ProduceStream
     private boolean finishingWrites;
     private boolean halfClosed;
 
+    /** Request whose producer ids are being checked. The stream reads no other meanwhile. */
+    private Optional<WriteRequest> unchecked = Optional.empty();
+
     private ProduceStream(
             ProduceServices services,
             OpenWrites writes,
+            CallerIds ids,
             ServerStream<Inbound<ProduceRequest>, ProduceResponse> stream) {
         this.services = services;
         this.writes = writes;
+        this.ids = ids;
         this.stream = stream;
         this.answers = new ProduceAnswers(stream);
         this.flow = new InboundFlow(services.limits().maxWaitingBytes());
@@ -68,10 +74,11 @@ final class ProduceStream
     static ServerCall.Listener<Inbound<ProduceRequest>> start(
             ServerCall<Inbound<ProduceRequest>, ProduceResponse> call,
             ProduceServices services,
-            OpenWrites writes) {
+            OpenWrites writes,
+            CallerIds ids) {
         ServerStream<Inbound<ProduceRequest>, ProduceResponse> stream =
                 new ServerStream<>(call, services.worker(), services.timer());
-        return stream.serve(new ProduceStream(services, writes, stream));
+        return stream.serve(new ProduceStream(services, writes, ids, stream));
     }
 
     // Events of the stream
@@ -96,7 +103,7 @@ final class ProduceStream
             WriteRequest request =
                     new WriteRequest(message.value(), message.raw(), services.clock().nanoTime());
             flow.received(request.heapBytes());
-            take(request);
+            checkIds(request);
         } else {
             end(
                     StatusTranslator.toStatus(
@@ -123,12 +130,15 @@ final class ProduceStream
 
     @Override
     public boolean proceed() {
-        if (halfClosed || lifetimeEnd.isPresent()) {
+        if ((halfClosed && unchecked.isEmpty()) || lifetimeEnd.isPresent()) {
             endIfDone();
         }
         answers.flush();
         if (finishingWrites && writesAreAnswered()) {
             writesFinished.complete(null);
+        }
+        if (unchecked.isPresent()) {
+            return false;
         }
         // Stop reading from a client that does not read its answers. They would pile up here.
         return flow.acceptsMore(stream.memory().isScarce()) && stream.isReady();
@@ -149,6 +159,7 @@ final class ProduceStream
     @Override
     public void onLifetimeEnd(LogFailure why) {
         lifetimeEnd = Optional.of(why);
+        unchecked = Optional.empty();
         flow.stop();
         slots.all().forEach(ProduceSlot::stop);
     }
@@ -163,6 +174,7 @@ final class ProduceStream
     @Override
     public void release() {
         writesFinished.complete(null);
+        unchecked = Optional.empty();
         writes.remove(this);
         List<ProduceSlot> left = slots.removeAll();
         for (ProduceSlot slot : left) {
@@ -190,9 +202,25 @@ final class ProduceStream
 
     // Requests
 
-    private void take(WriteRequest request) {
+    private void checkIds(WriteRequest request) {
+        CompletableFuture<Optional<LogFailure>> refusal = ids.refusal(request.message());
+        if (refusal.isDone()) {
+            take(request, refusal.join());
+        } else {
+            unchecked = Optional.of(request);
+            parts.whenDone(refusal, this::onIdsChecked);
+        }
+    }
+
+    private void onIdsChecked(Optional<LogFailure> refusal) {
+        unchecked.ifPresent(request -> take(request, refusal));
+        unchecked = Optional.empty();
+    }
+
+    private void take(WriteRequest request, Optional<LogFailure> refusal) {
         Optional<ProduceSlot> slot = slots.get(request.slot());
-        Optional<LogFailure> broken = request.brokenRule(slot.isPresent());
+        Optional<LogFailure> broken =
+                refusal.isPresent() ? refusal : request.brokenRule(slot.isPresent());
         if (slot.isPresent()) {
             take(request, slot.get(), broken);
         } else if (!request.opens() && slots.wasClosed(request.slot())) {

@@ -6,6 +6,9 @@ import static io.taffrail.model.Invariants.check;
 import io.grpc.Context;
 import io.taffrail.api.internal.v1.AllocateProducerIdsResponse;
 import io.taffrail.broker.metadata.ActiveController;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,6 +24,9 @@ import java.util.concurrent.CompletionException;
  * Thread-safe.
  */
 final class ProducerIds {
+    /** Maximum number of calls that wait for the controller, including cancelled ones. */
+    static final int MAX_WAITERS = 1000;
+
     private final ActiveController controller;
     private final Duration timeout;
     private final Queue<CompletableFuture<Long>> waiters = new ArrayDeque<>();
@@ -33,7 +39,15 @@ final class ProducerIds {
         this.timeout = timeout;
     }
 
-    /** Returns a new id. Fails as {@link ActiveController} does. */
+    static LogFailure tooManyWaiters() {
+        return LogFailure.of(
+                LogError.OVERLOADED,
+                MAX_WAITERS + " producers already wait for the active controller; retry later");
+    }
+
+    /**
+     * Returns a new id. Fails as {@link ActiveController} does, or with {@link #tooManyWaiters}.
+     */
     CompletableFuture<Long> next() {
         CompletableFuture<Long> waiter = new CompletableFuture<>();
         boolean ask;
@@ -41,6 +55,9 @@ final class ProducerIds {
             if (nextId < endId) {
                 waiter.complete(nextId++);
                 return waiter;
+            }
+            if (waiters.size() >= MAX_WAITERS) {
+                return CompletableFuture.failedFuture(new RefusedException(tooManyWaiters()));
             }
             waiters.add(waiter);
             ask = !asking;

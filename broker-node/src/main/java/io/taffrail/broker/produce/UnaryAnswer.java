@@ -9,10 +9,15 @@ import io.grpc.protobuf.StatusProto;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.connection.CallEnd;
 import io.taffrail.broker.stream.StreamFailure;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,10 +27,13 @@ import org.slf4j.LoggerFactory;
  */
 final class UnaryAnswer<T> {
     private static final Logger LOG = LoggerFactory.getLogger(UnaryAnswer.class);
+    private static final LogFailure ABANDONED =
+            LogFailure.of(LogError.NOT_COMMITTED_IN_TIME, "the call was cancelled");
 
     private final ServerCall<?, T> call;
     private final ProduceObserver observer;
     private final AtomicBoolean given = new AtomicBoolean();
+    private final CompletableFuture<Void> cancelled = new CompletableFuture<>();
 
     UnaryAnswer(ServerCall<?, T> call, ProduceObserver observer) {
         this.call = call;
@@ -35,6 +43,38 @@ final class UnaryAnswer<T> {
     /** Returns whether the client has cancelled the call. */
     boolean isCancelled() {
         return call.isCancelled();
+    }
+
+    void onCancel() {
+        cancelled.complete(null);
+    }
+
+    /**
+     * Returns a future that completes like {@code awaited}, or with {@code instead} when the client
+     * cancels. The request of a cancelled call counts in no limit, so nothing may keep waiting with
+     * it.
+     */
+    <V> CompletableFuture<V> unlessCancelled(
+            CompletableFuture<V> awaited, Function<LogFailure, V> instead) {
+        return awaited.isDone()
+                ? awaited
+                : awaited.applyToEither(
+                        cancelled.thenApply(none -> instead.apply(ABANDONED)), value -> value);
+    }
+
+    /** Runs {@code handler} once a check has passed, or rejects the call with its refusal. */
+    void afterCheck(CompletableFuture<Optional<LogFailure>> refusal, Runnable handler) {
+        var unused =
+                unlessCancelled(refusal, Optional::of)
+                        .thenAccept(
+                                why ->
+                                        why.map(StatusTranslator::toStatus)
+                                                .ifPresentOrElse(this::reject, handler))
+                        .exceptionally(
+                                thrown -> {
+                                    reject(thrown);
+                                    return null;
+                                });
     }
 
     void give(T response) {

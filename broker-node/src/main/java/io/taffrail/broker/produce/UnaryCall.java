@@ -53,6 +53,11 @@ final class UnaryCall<Q, R> extends ServerCall.Listener<Inbound<Q>> {
         request = null;
     }
 
+    @Override
+    public void onCancel() {
+        answer.onCancel();
+    }
+
     private void handle(Inbound.Message<Q> message) {
         try {
             handler.accept(message);

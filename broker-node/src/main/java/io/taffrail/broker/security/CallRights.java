@@ -2,6 +2,7 @@
 package io.taffrail.broker.security;
 
 import io.grpc.Context;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.ResourceKind;
@@ -19,13 +20,17 @@ import java.util.function.Supplier;
  * @param rights returns the rights at present
  * @param onDenial receives the permissions that the caller asked for by name and lacks, for the
  *     audit log
+ * @param onRefusal receives a refusal that the handler decided, for the audit log
  */
 public record CallRights(
-        Optional<String> principal, Supplier<Rights> rights, Consumer<List<Permission>> onDenial) {
+        Optional<String> principal,
+        Supplier<Rights> rights,
+        Consumer<List<Permission>> onDenial,
+        Consumer<LogFailure> onRefusal) {
     static final Context.Key<CallRights> KEY =
             Context.keyWithDefault(
                     "taffrail-rights",
-                    new CallRights(Optional.empty(), () -> Rights.ALL, denied -> {}));
+                    new CallRights(Optional.empty(), () -> Rights.ALL, denied -> {}, why -> {}));
 
     /**
      * Returns those of the call that this thread handles. A node without security gives all rights.

@@ -111,7 +111,8 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
                                 ? Optional.empty()
                                 : Optional.of(caller.principal()),
                         this::rights,
-                        missing -> link.loop().execute(() -> report(caller.lacksAll(missing))));
+                        missing -> link.loop().execute(() -> report(caller.lacksAll(missing))),
+                        why -> link.loop().execute(() -> report(why)));
         handler =
                 Contexts.interceptCall(
                         Context.current()

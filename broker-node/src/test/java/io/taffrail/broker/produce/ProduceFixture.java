@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ClientInterceptor;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -18,6 +19,7 @@ import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.security.NamedCallers;
 import io.taffrail.broker.testing.FakeActiveController;
 import io.taffrail.broker.testing.FakeClusterView;
 import io.taffrail.broker.testing.FakePartitionLeader;
@@ -94,6 +96,7 @@ final class ProduceFixture {
                             .directExecutor()
                             .addTransportFilter(lifetimes)
                             .addService(service(methods))
+                            .intercept(new NamedCallers())
                             .build()
                             .start();
         } catch (IOException e) {
@@ -148,8 +151,9 @@ final class ProduceFixture {
                 leader.leaderEpoch());
     }
 
-    ProduceClient produce() {
-        ProduceClient client = new ProduceClient(LogServiceGrpc.newStub(channel));
+    ProduceClient produce(ClientInterceptor... interceptors) {
+        ProduceClient client =
+                new ProduceClient(LogServiceGrpc.newStub(channel).withInterceptors(interceptors));
         clients.add(client);
         return client;
     }

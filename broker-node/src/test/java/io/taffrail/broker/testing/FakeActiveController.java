@@ -76,6 +76,11 @@ public final class FakeActiveController implements ActiveController {
     }
 
     @Override
+    public CompletableFuture<Long> nextProducerId(Duration atMost) {
+        return allocating.get().thenApply(AllocateProducerIdsResponse::getFirstProducerId);
+    }
+
+    @Override
     public CompletableFuture<AllocateProducerIdsResponse> allocateProducerIds(Duration atMost) {
         return allocating.get();
     }

@@ -55,6 +55,13 @@ class SecuredNodeIT {
     }
 
     @Nested
+    class ProducerIds extends ProducerIdTests {
+        ProducerIds() {
+            super(SecuredNodeIT.node);
+        }
+    }
+
+    @Nested
     class Permissions extends PermissionTests {
         Permissions() {
             super(SecuredNodeIT.node);

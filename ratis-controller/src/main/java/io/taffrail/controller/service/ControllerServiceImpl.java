@@ -187,9 +187,10 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
     public void allocateProducerIds(
             AllocateProducerIdsRequest request,
             StreamObserver<AllocateProducerIdsResponse> responses) {
+        int count = request.getEmptyBlock() ? 0 : PRODUCER_IDS;
         answer(
                 responses,
-                () -> propose(new Command.AllocateProducerIds(PRODUCER_IDS)),
+                () -> propose(new Command.AllocateProducerIds(count)),
                 applied -> {
                     Reply.ProducerIds ids = (Reply.ProducerIds) applied.decision().reply();
                     return AllocateProducerIdsResponse.newBuilder()
