@@ -24,7 +24,7 @@ final class ForwardedAppend extends ClientCall.Listener<ProduceResponse> {
         this.leaderEpoch = leader.leaderEpoch();
     }
 
-    /** Sends the request. The future never fails. */
+    /** Sends the request. The future never fails. Cancelling it cancels the call. */
     static CompletableFuture<ForwardOutcome<ForwardedAck>> send(
             ClientCall<ProduceRequest, ProduceResponse> call,
             ProduceRequest request,
@@ -34,6 +34,12 @@ final class ForwardedAppend extends ClientCall.Listener<ProduceResponse> {
         call.sendMessage(request);
         call.halfClose();
         call.request(1);
+        var unused =
+                append.outcome.exceptionally(
+                        cancelled -> {
+                            call.cancel("the client has cancelled its call", null);
+                            return null;
+                        });
         return append.outcome;
     }
 

@@ -93,8 +93,8 @@ final class AppendCall {
     }
 
     private CompletableFuture<ShareOutcome> append(AppendShare share, PartitionQuery query) {
-        return services.partitions()
-                .find(query)
+        return answer.unlessCancelled(
+                        services.partitions().find(query), PartitionLookup.Failed::new)
                 .thenComposeAsync(lookup -> append(share, lookup), executor);
     }
 
@@ -141,7 +141,7 @@ final class AppendCall {
             return failed(locate(refused.failure()));
         }
         AppendTicket.Accepted accepted = (AppendTicket.Accepted) ticket;
-        return accepted.acknowledged()
+        return answer.unlessCancelled(accepted.acknowledged(), Optional::of)
                 .thenApply(
                         failure ->
                                 failure.isPresent()
@@ -239,13 +239,17 @@ final class AppendCall {
                         .setAcks(terms.request().getAcks())
                         .setTimeoutMs(timeoutMs)
                         .build();
-        return services.forwarding()
-                .append(
-                        batches.stream().map(RecordBatchTranslator::toProto).toList(),
-                        terms.expectedBaseOffset(),
-                        open,
-                        trace,
-                        leader)
+        CompletableFuture<ForwardOutcome<ForwardedAck>> sent =
+                services.forwarding()
+                        .append(
+                                batches.stream().map(RecordBatchTranslator::toProto).toList(),
+                                terms.expectedBaseOffset(),
+                                open,
+                                trace,
+                                leader);
+        return answer.unlessCancelled(
+                        sent, why -> new ForwardOutcome.Failed<>(StatusTranslator.toStatus(why)))
+                .whenComplete((outcome, thrown) -> sent.cancel(false))
                 .thenApply(outcome -> outcome(outcome, records));
     }
 
