@@ -69,7 +69,7 @@ class StatusTranslatorTest {
 
     @Test
     void theTableAboveIsWhole() {
-        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(33);
+        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(34);
     }
 
     @EveryReason
