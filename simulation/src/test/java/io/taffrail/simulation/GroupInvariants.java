@@ -18,6 +18,7 @@ import io.taffrail.broker.group.Message;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Progress;
+import io.taffrail.broker.group.Room;
 import io.taffrail.model.BrokenInvariantException;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataImage;
@@ -116,8 +117,9 @@ final class GroupInvariants {
                     CoordinatorState state,
                     List<Event> events,
                     Moment now,
-                    GroupTimeouts timeouts) {
-                Decision decision = rules.decide(state, events, now, timeouts);
+                    GroupTimeouts timeouts,
+                    Room room) {
+                Decision decision = rules.decide(state, events, now, timeouts, room);
                 decided(broker, events, decision);
                 return decision;
             }

@@ -273,6 +273,15 @@ final class ConfigTable {
                     Long.toString(8 * MIB),
                     "Maximum size of a fetch response, even if the client asks for more. A"
                             + " single batch may be larger.");
+    static final ConfigKey<Optional<Long>> GROUPS_MEMORY =
+            new ConfigKey<>(
+                    "groups.max.bytes",
+                    ValueType.orAuto(ValueType.bytes(4 * MIB, 1L << 40)),
+                    "auto",
+                    "Maximum memory for the consumer groups that this broker coordinates: half"
+                            + " for groups and positions, a quarter for members, and a quarter for"
+                            + " waiting requests. Above it, new groups and members are refused,"
+                            + " and existing ones continue. auto: an eighth of the heap.");
     static final ConfigKey<Long> FETCH_BUFFER =
             new ConfigKey<>(
                     "fetch.buffer.bytes",
@@ -336,7 +345,8 @@ final class ConfigTable {
                                     MAX_PRODUCERS,
                                     PRODUCE_WAITING,
                                     FETCH_RESPONSE,
-                                    FETCH_BUFFER)),
+                                    FETCH_BUFFER,
+                                    GROUPS_MEMORY)),
                     new ConfigSection(
                             "Defaults of topics' settings",
                             Arrays.stream(TopicSetting.values())

@@ -2,6 +2,7 @@
 package io.taffrail.broker.config;
 
 import io.taffrail.broker.fetch.FetchLimits;
+import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.server.ApiLimits;
 
@@ -11,7 +12,12 @@ import io.taffrail.broker.server.ApiLimits;
  * @param api limits for all calls of the API
  * @param produce limits for producers
  * @param fetch limits for consumers
+ * @param groups limits for consumer groups
  * @param maxProducers maximum number of idempotent producers that all logs remember
  */
 public record LimitsConfig(
-        ApiLimits api, ProduceLimits produce, FetchLimits fetch, int maxProducers) {}
+        ApiLimits api,
+        ProduceLimits produce,
+        FetchLimits fetch,
+        GroupLimits groups,
+        int maxProducers) {}

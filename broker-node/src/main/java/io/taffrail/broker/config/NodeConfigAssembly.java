@@ -2,6 +2,7 @@
 package io.taffrail.broker.config;
 
 import io.taffrail.broker.fetch.FetchLimits;
+import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.server.ApiLimits;
 import io.taffrail.logstore.producer.ProducerLimit;
@@ -29,12 +30,18 @@ record NodeConfigAssembly(ConfigValues values) {
                 storage(),
                 new ReplicationConfig(
                         values.get(ConfigTable.REPLICA_LAG), values.get(ConfigTable.CATCH_UP_RATE)),
-                new LimitsConfig(api(), produce(), fetch(), maxProducers()),
+                new LimitsConfig(api(), produce(), fetch(), groups(), maxProducers()),
                 values.get(ConfigTable.LOG_FORMAT),
                 new TracesConfig(
                         values.get(ConfigTable.TRACES_ENDPOINT),
                         values.get(ConfigTable.TRACES_RATIO)),
                 SecurityKeys.assemble(values));
+    }
+
+    private GroupLimits groups() {
+        return values.get(ConfigTable.GROUPS_MEMORY)
+                .map(GroupLimits::new)
+                .orElseGet(() -> GroupLimits.forHeap(Runtime.getRuntime().maxMemory()));
     }
 
     /** Returns the roles of a node with {@code roles=auto}. */

@@ -68,6 +68,8 @@ final class AttendStream implements StreamHandler<AttendRequest>, GroupAccess.Li
                                                         caller,
                                                         new MemberStream(
                                                                 this, stream.callbacks())));
+                                        stream.later(() -> {}); // reads the next request
+
                                     } else {
                                         stream.later(() -> stream.end(GroupRouter.status(thrown)));
                                     }
@@ -93,7 +95,7 @@ final class AttendStream implements StreamHandler<AttendRequest>, GroupAccess.Li
 
     @Override
     public boolean proceed() {
-        return true;
+        return link.map(MemberLink::isReady).orElse(true);
     }
 
     @Override

@@ -25,6 +25,7 @@ record CoordinatorEnvironment(
         StartOffsets starts,
         LogViews views,
         GroupCounts counts,
+        GroupMemory memory,
         GroupTimeouts timeouts,
         CoordinatorRules rules) {
     /** Runs a task on the coordinators' thread, unless the broker has stopped. */

@@ -9,6 +9,7 @@ import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.AttendResponse;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
 import io.taffrail.broker.admin.MethodDefinitions;
+import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.Partitions;
 import io.taffrail.broker.stream.ServerStream;
 import java.util.List;
@@ -22,6 +23,7 @@ final class CoordinatorMethods {
     private final Partitions partitions;
     private final GroupCoordinators coordinators;
     private final CoordinatorAnswers answers;
+    private final GroupMemory memory;
     private final Executor fallback;
     private final ScheduledExecutorService timer;
 
@@ -34,11 +36,13 @@ final class CoordinatorMethods {
             Partitions partitions,
             GroupCoordinators coordinators,
             CoordinatorAnswers answers,
+            GroupMemory memory,
             Executor fallback,
             ScheduledExecutorService timer) {
         this.partitions = partitions;
         this.coordinators = coordinators;
         this.answers = answers;
+        this.memory = memory;
         this.fallback = fallback;
         this.timer = timer;
     }
@@ -69,7 +73,18 @@ final class CoordinatorMethods {
                                 request.getCoordinator().getPartition(),
                                 OptionalInt.of(request.getCoordinator().getLeaderEpoch())))
                 .thenApply(GroupRouter::here)
-                .thenCompose(coordinators::of)
+                .thenCompose(
+                        leader ->
+                                memory.during(
+                                        leader.partition().partition(),
+                                        RequestSizes.of(request),
+                                        () -> ask(leader, request)));
+    }
+
+    private CompletableFuture<AskCoordinatorResponse> ask(
+            PartitionLeader leader, AskCoordinatorRequest request) {
+        return coordinators
+                .of(leader)
                 .thenCompose(coordinator -> answers.answer(coordinator, request));
     }
 }

@@ -58,6 +58,9 @@ public interface GroupAccess {
      * effect.
      */
     interface MemberLink {
+        /** Returns whether another request would leave without being queued here. */
+        boolean isReady();
+
         /** Sends a request to the coordinator. Requests arrive in the order of these calls. */
         void send(JoinRequest request);
 

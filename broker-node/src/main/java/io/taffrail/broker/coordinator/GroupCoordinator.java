@@ -7,10 +7,12 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
+import io.taffrail.broker.coordinator.GroupMemory.Lease;
 import io.taffrail.broker.group.CoordinatorRules;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.Decision;
 import io.taffrail.broker.group.Event;
+import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.Message;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.Reply;
@@ -27,13 +29,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -68,6 +70,9 @@ final class GroupCoordinator {
     private final AtomicLong lastStream = new AtomicLong();
     private final AtomicBoolean progressQueued = new AtomicBoolean();
 
+    /** Streams whose answer to a heartbeat waits for a decision. A second one would add nothing. */
+    private final Set<Long> answered = ConcurrentHashMap.newKeySet();
+
     // For the coordinators' thread only
     private final Deque<Task> waiting = new ArrayDeque<>();
     private final Outbox outbox = new Outbox();
@@ -75,14 +80,23 @@ final class GroupCoordinator {
     private final PositionReview review;
     private Subscription progress = () -> {};
     private CoordinatorState state;
+    private List<Task> deciding = List.of(); // neither waiting nor in the outbox
     private long endOffset;
     private boolean turnQueued;
     private boolean writing; // the records of a decision, on another thread
     private boolean refused;
     private Optional<LogFailure> ended = Optional.empty();
 
-    /** Event with the receiver of its reply, if a caller waits for one. */
-    private record Task(Event event, Optional<Consumer<Reply>> caller) {}
+    /**
+     * Event with the receiver of its reply, if a caller waits for one, or with the memory of a
+     * member's request.
+     */
+    private record Task(Event event, Optional<Consumer<Reply>> caller, Optional<Lease> lease) {
+        void refuse(LogFailure why) {
+            lease.ifPresent(Lease::end);
+            caller.ifPresent(waiting -> waiting.accept(new Reply.Refused(why)));
+        }
+    }
 
     /**
      * Creates a coordinator.
@@ -105,6 +119,7 @@ final class GroupCoordinator {
 
     /** Begins to follow the high watermark. Called once, on the coordinators' thread. */
     void start() {
+        environment.memory().add(state);
         progress = leader.subscribe(this::onProgressSoon);
         onProgress(); // the leadership may have ended before
     }
@@ -114,7 +129,7 @@ final class GroupCoordinator {
     /** Decides about an event. The future completes with the reply, and never fails. */
     CompletableFuture<Reply> ask(Event event) {
         CompletableFuture<Reply> reply = new CompletableFuture<>();
-        environment.run(() -> add(new Task(event, Optional.of(reply::complete))));
+        environment.run(() -> add(new Task(event, Optional.of(reply::complete), Optional.empty())));
         return reply;
     }
 
@@ -155,6 +170,11 @@ final class GroupCoordinator {
      */
     MemberLink join(JoinRequest first, Caller caller, MemberStream stream) {
         Link link = new Link(lastStream.incrementAndGet(), stream);
+        Optional<Lease> lease = admit(first);
+        if (lease.isEmpty()) {
+            stream.end(StatusTranslator.toStatus(environment.memory().busy()));
+            return link;
+        }
         Event.Opened opened =
                 new Event.Opened(
                         link.number,
@@ -162,26 +182,32 @@ final class GroupCoordinator {
                         first.getOpen().getMemberId(),
                         GroupTranslator.toModel(first.getOpen(), caller),
                         GroupTranslator.toModels(first.getOpen().getOwnedList()));
-        environment.run(() -> open(opened, stream));
+        environment.run(() -> open(opened, stream, lease.get()));
         if (first.getReleasedCount() > 0 || first.getLeave()) {
-            link.send(first);
+            link.pass(first, Optional.empty()); // the same lease covers it
         }
         return link;
     }
 
-    private void open(Event.Opened opened, MemberStream stream) {
+    private Optional<Lease> admit(JoinRequest request) {
+        return environment.memory().admit(leader.partition().partition(), RequestSizes.of(request));
+    }
+
+    private void open(Event.Opened opened, MemberStream stream, Lease lease) {
         Optional<LogFailure> refusal = ended.or(this::overload);
         if (refusal.isPresent()) {
+            lease.end();
             stream.end(StatusTranslator.toStatus(refusal.get()));
             return;
         }
         streams.put(opened.stream(), stream);
-        add(new Task(opened, Optional.empty()));
+        add(new Task(opened, Optional.empty(), Optional.of(lease)));
     }
 
     private final class Link implements MemberLink {
         private final long number;
         private final MemberStream stream;
+        private volatile boolean dropped;
 
         Link(long number, MemberStream stream) {
             this.number = number;
@@ -189,13 +215,40 @@ final class GroupCoordinator {
         }
 
         @Override
+        public boolean isReady() {
+            return true;
+        }
+
+        @Override
         public void send(JoinRequest request) {
+            if (dropped) {
+                return;
+            }
+            if (request.getReleasedCount() == 0 && !request.getLeave()) {
+                if (answered.add(number)) {
+                    pass(request, Optional.empty());
+                }
+                return;
+            }
+            Optional<Lease> lease = admit(request);
+            if (lease.isPresent()) {
+                pass(request, lease);
+                return;
+            }
+            dropped = true; // the member repeats its releases on its next stream
+            LogFailure why =
+                    LogFailure.of(LogError.RECONNECT, environment.memory().busy().message());
+            stream.end(StatusTranslator.toStatus(why));
+            report(new Event.Ended(number, true));
+        }
+
+        private void pass(JoinRequest request, Optional<Lease> lease) {
             Event heard =
                     new Event.Heard(
                             number,
                             GroupTranslator.toModels(request.getReleasedList()),
                             request.getLeave());
-            environment.run(() -> add(new Task(heard, Optional.empty())));
+            environment.run(() -> add(new Task(heard, Optional.empty(), lease)));
         }
 
         @Override
@@ -215,6 +268,10 @@ final class GroupCoordinator {
 
         private void end(Event how) {
             stream.close();
+            report(how);
+        }
+
+        private void report(Event how) {
             environment.run(
                     () -> {
                         if (streams.remove(number) != null) {
@@ -228,13 +285,13 @@ final class GroupCoordinator {
 
     /** Adds an event that no caller waits for. Called on the coordinators' thread. */
     void add(Event event) {
-        add(new Task(event, Optional.empty()));
+        add(new Task(event, Optional.empty(), Optional.empty()));
     }
 
     private void add(Task task) {
         Optional<LogFailure> refusal = task.caller().isPresent() ? ended.or(this::overload) : ended;
         if (refusal.isPresent()) {
-            task.caller().ifPresent(caller -> caller.accept(new Reply.Refused(refusal.get())));
+            task.refuse(refusal.get());
             return;
         }
         waiting.add(task);
@@ -269,6 +326,7 @@ final class GroupCoordinator {
         refused = false;
         outbox.expire(nowMs);
         if (!waiting.isEmpty() || !state.rosters().isEmpty() || nowMs >= state.cleanUpMs()) {
+            waiting.removeIf(task -> task.event() instanceof Event.Tick);
             add(new Event.Tick());
         }
     }
@@ -307,13 +365,15 @@ final class GroupCoordinator {
                                 state,
                                 tasks.stream().map(Task::event).toList(),
                                 now,
-                                environment.timeouts());
+                                environment.timeouts(),
+                                environment.memory().roomFor(state));
         List<ProducedBatch> batches = GroupLog.batches(decision.records(), now.wallMs());
         if (batches.size() > 1 && count > 1) {
             decide(count / 2);
             return;
         }
         tasks.forEach(task -> waiting.remove());
+        deciding = tasks;
         decision.heartbeats().forEach(this::heartbeat);
         if (batches.isEmpty()) {
             accept(tasks, decision, now);
@@ -323,7 +383,12 @@ final class GroupCoordinator {
         CompletableFuture<AppendTicket> ticket =
                 leader.submit(
                         batches, OptionalLong.of(endOffset), Acks.ALL, APPEND_TIMEOUT, () -> true);
-        Runnable onWritten = () -> onWritten(tasks, decision, now, ticket.join());
+        Lease growth = environment.memory().reserve(state, decision);
+        Runnable onWritten =
+                () -> {
+                    growth.end();
+                    onWritten(tasks, decision, now, ticket.join());
+                };
         var unused =
                 ticket.whenCompleteAsync(
                         (none, thrown) -> decideAfter(onWritten), environment::run);
@@ -365,9 +430,14 @@ final class GroupCoordinator {
 
     private void accept(List<Task> tasks, Decision decision, Moment now) {
         review.decided(state.table(), decision);
+        environment.memory().replace(state, decision.next());
+        if (decision.next().cleanUpMs() != state.cleanUpMs()) {
+            warnIfGroupsWait(decision.next());
+        }
         state = decision.next();
         count(decision);
         decision.messages().forEach(message -> outbox.add(endOffset, () -> send(message)));
+        holdUntilSent(tasks, decision);
         for (int i = 0; i < tasks.size(); i++) {
             Reply reply = decision.replies().get(i);
             tasks.get(i)
@@ -380,8 +450,36 @@ final class GroupCoordinator {
                                             () -> caller.accept(reply),
                                             why -> caller.accept(new Reply.Refused(why))));
         }
+        deciding = List.of();
         decision.queries().forEach(this::findStarts);
         sendCommitted();
+    }
+
+    /** Counts the requests of members and the messages to them until the outbox has sent these. */
+    private void holdUntilSent(List<Task> tasks, Decision decision) {
+        for (Task task : tasks) {
+            task.lease().ifPresent(lease -> outbox.add(endOffset, lease));
+            if (task.event() instanceof Event.Heard heard) {
+                answered.remove(heard.stream());
+            }
+        }
+        if (!decision.messages().isEmpty()) {
+            long bytes = decision.messages().stream().mapToLong(RequestSizes::of).sum();
+            outbox.add(endOffset, environment.memory().hold(leader.partition().partition(), bytes));
+        }
+    }
+
+    private static void warnIfGroupsWait(CoordinatorState state) {
+        List<String> groups =
+                state.rosters().keySet().stream().filter(state::waitsForRoom).toList();
+        if (!groups.isEmpty()) {
+            LOG.warn(
+                    "{} consumer groups, such as {}, do not read their new partitions, because there"
+                            + " is no room for the positions. Delete unused groups, or raise {}",
+                    groups.size(),
+                    groups.get(0),
+                    GroupLimits.SETTING);
+        }
     }
 
     private void count(Decision decision) {
@@ -417,27 +515,21 @@ final class GroupCoordinator {
     private void refuse(List<Task> tasks, LogFailure why) {
         LOG.debug("the log {} refuses records: {}", leader.partition(), why.summary());
         refused = true;
-        Set<Long> alive = new HashSet<>();
+        deciding = List.of();
+
         List<Task> kept = new ArrayList<>(tasks);
         for (int i = kept.size() - 1; i >= 0; i--) {
             Task task = kept.get(i);
-            if (task.caller().isPresent()) {
-                task.caller().get().accept(new Reply.Refused(why));
-            } else if (ended.isEmpty() && isStillNeeded(task.event(), alive)) {
+            if (task.caller().isPresent() || ended.isPresent()) {
+                task.refuse(why);
+            } else {
                 waiting.addFirst(task);
             }
         }
     }
 
-    /** Returns false for a tick, and for an answer to a heartbeat that is followed by another. */
-    private static boolean isStillNeeded(Event event, Set<Long> alive) {
-        if (event instanceof Event.Heard heard && heard.released().isEmpty() && !heard.leaves()) {
-            return alive.add(heard.stream());
-        }
-        return !(event instanceof Event.Tick);
-    }
-
     private void findStarts(StartQuery query) {
+        Lease lease = environment.memory().reserve(query);
         var unused =
                 environment
                         .starts()
@@ -445,7 +537,10 @@ final class GroupCoordinator {
                         .thenAccept(
                                 found ->
                                         environment.run(
-                                                () -> add(new Event.StartsFound(query, found))));
+                                                () -> {
+                                                    lease.end();
+                                                    add(new Event.StartsFound(query, found));
+                                                }));
     }
 
     // Messages
@@ -517,10 +612,12 @@ final class GroupCoordinator {
             return;
         }
         ended = Optional.of(why);
+        environment.memory().remove(state);
         progress.close();
         outbox.end(why);
+        deciding.forEach(task -> task.refuse(why));
         while (!waiting.isEmpty()) {
-            waiting.remove().caller().ifPresent(caller -> caller.accept(new Reply.Refused(why)));
+            waiting.remove().refuse(why);
         }
         streams.values().forEach(stream -> stream.end(StatusTranslator.toStatus(why)));
         streams.clear();

@@ -35,6 +35,9 @@ import java.util.TreeMap;
 final class GroupDescriptions {
     private static final int MAX_MISSING_TOPICS = 1_000;
 
+    /** Size of the partitions at which a page ends. Stock clients accept 4 MiB. */
+    private static final int PAGE_BYTES = 1 << 20;
+
     private GroupDescriptions() {}
 
     /** Returns a page of the coordinator's groups, without a token for the next one. */
@@ -48,7 +51,6 @@ final class GroupDescriptions {
                 .filter(
                         groupId ->
                                 page.after().map(last -> groupId.compareTo(last) > 0).orElse(true))
-                .sorted()
                 .flatMap(groupId -> summary(state, groupId).stream())
                 .limit(page.size() + 1L)
                 .forEach(response::addGroups);
@@ -79,7 +81,7 @@ final class GroupDescriptions {
             return GroupState.GROUP_STATE_EMPTY;
         }
         Set<String> topics = new HashSet<>();
-        boolean settled = roster.seeking().isEmpty();
+        boolean settled = roster.seeking().isEmpty() && !state.waitsForRoom(groupId);
         for (Member member : roster.all()) {
             topics.addAll(member.terms().topics());
             settled &= member.connected() && member.revoked().isEmpty();
@@ -119,28 +121,28 @@ final class GroupDescriptions {
             state.roster(groupId).all().forEach(member -> response.addMembers(toProto(member)));
             response.addAllMissingTopics(missingTopics(state, groupId, visibleTopics));
         }
-        TreeMap<String, GroupPartition> partitions = new TreeMap<>();
+        TreeMap<String, PartitionId> partitions = new TreeMap<>();
         state.table()
                 .claims(groupId)
                 .forEach(
                         (partition, claim) -> {
                             String topic = topicName(state, partition);
                             if (!topic.isEmpty() && NamePattern.anyMatches(visibleTopics, topic)) {
-                                partitions.put(
-                                        sortKey(topic, partition.partition()),
-                                        toProto(state, groupId, topic, partition, claim));
+                                partitions.put(sortKey(topic, partition.partition()), partition);
                             }
                         });
-        for (Map.Entry<String, GroupPartition> partition :
-                partitions.tailMap(page.after().orElse(""), false).entrySet()) {
-            if (response.getPartitionsCount() == page.size()) {
+        long bytes = 0;
+        for (PartitionId partition : partitions.tailMap(page.after().orElse(""), false).values()) {
+            if (response.getPartitionsCount() == page.size() || bytes >= PAGE_BYTES) {
                 GroupPosition last =
                         response.getPartitions(response.getPartitionsCount() - 1).getPosition();
                 response.setNextPageToken(
                         Page.tokenAfter(sortKey(last.getTopic(), last.getPartition())));
                 break;
             }
-            response.addPartitions(partition.getValue());
+            GroupPartition described = toProto(state, groupId, partition);
+            bytes += described.getSerializedSize();
+            response.addPartitions(described);
         }
         return response.build();
     }
@@ -173,14 +175,11 @@ final class GroupDescriptions {
     }
 
     private static GroupPartition toProto(
-            CoordinatorState state,
-            String groupId,
-            String topic,
-            PartitionId partition,
-            Claim claim) {
+            CoordinatorState state, String groupId, PartitionId partition) {
+        Claim claim = state.table().claim(groupId, partition).orElseThrow();
         GroupPosition.Builder position =
                 GroupPosition.newBuilder()
-                        .setTopic(topic)
+                        .setTopic(topicName(state, partition))
                         .setPartition(partition.partition())
                         .setTopicId(partition.topicId().toString())
                         .setMetadata(claim.metadata());

@@ -34,6 +34,7 @@ public final class GroupFigures {
     private final GroupCoordinators coordinators;
     private final LeaderQueries leaders;
     private final GroupCounts counts;
+    private final GroupMemory memory;
     private volatile Snapshot latest = new Snapshot(0, 0, List.of(), 0);
 
     /**
@@ -52,10 +53,20 @@ public final class GroupFigures {
 
     private record Measured(Committed committed, Lag lag) {}
 
-    GroupFigures(GroupCoordinators coordinators, LeaderQueries leaders, GroupCounts counts) {
+    GroupFigures(
+            GroupCoordinators coordinators,
+            LeaderQueries leaders,
+            GroupCounts counts,
+            GroupMemory memory) {
         this.coordinators = coordinators;
         this.leaders = leaders;
         this.counts = counts;
+        this.memory = memory;
+    }
+
+    /** Returns the present use of memory. */
+    public List<GroupMemory.Part> memory() {
+        return memory.parts();
     }
 
     /** Returns how many positions were committed since the start. */

@@ -22,9 +22,9 @@ import io.taffrail.broker.admin.Page;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.model.access.ResourceKind;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -33,6 +33,7 @@ import java.util.concurrent.ScheduledExecutorService;
 final class GroupMethods {
     private final GroupRouter router;
     private final GroupTopic topic;
+    private final GroupMemory memory;
     private final GroupLag lag;
     private final GroupResets resets;
     private final Executor fallback;
@@ -46,12 +47,14 @@ final class GroupMethods {
     GroupMethods(
             GroupRouter router,
             GroupTopic topic,
+            GroupMemory memory,
             GroupLag lag,
             GroupResets resets,
             Executor fallback,
             ScheduledExecutorService timer) {
         this.router = router;
         this.topic = topic;
+        this.memory = memory;
         this.lag = lag;
         this.resets = resets;
         this.fallback = fallback;
@@ -89,23 +92,34 @@ final class GroupMethods {
         if (!topic.exists()) {
             return CompletableFuture.completedFuture(ListGroupsResponse.getDefaultInstance());
         }
-        List<CompletableFuture<AskCoordinatorResponse>> answers = new ArrayList<>();
-        for (int partition = 0; partition < GroupTopic.PARTITIONS; partition++) {
-            answers.add(
-                    router.ask(partition, showing(ResourceKind.GROUP).setList(request).build()));
-        }
-        return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
-                .thenApply(all -> merge(answers, page));
+        AskCoordinatorRequest question = showing(ResourceKind.GROUP).setList(request).build();
+        return memory.during(0, RequestSizes.ofItems(page.size()), () -> list(question, page));
     }
 
-    private static ListGroupsResponse merge(
-            List<CompletableFuture<AskCoordinatorResponse>> answers, Page page) {
-        List<GroupSummary> groups =
-                answers.stream()
-                        .flatMap(answer -> answer.join().getList().getGroupsList().stream())
-                        .sorted(Comparator.comparing(GroupSummary::getGroupId))
-                        .limit(page.size() + 1L)
-                        .toList();
+    private CompletableFuture<ListGroupsResponse> list(AskCoordinatorRequest question, Page page) {
+        TreeMap<String, GroupSummary> first = new TreeMap<>();
+        CompletableFuture<?>[] answers = new CompletableFuture<?>[GroupTopic.PARTITIONS];
+        for (int partition = 0; partition < answers.length; partition++) {
+            answers[partition] =
+                    router.ask(partition, question)
+                            .thenAccept(answer -> merge(answer.getList(), first, page));
+        }
+        return CompletableFuture.allOf(answers)
+                .thenApply(all -> response(List.copyOf(first.values()), page));
+    }
+
+    /** Keeps the groups of the page, and one more that shows that there is another page. */
+    private static void merge(
+            ListGroupsResponse answer, NavigableMap<String, GroupSummary> first, Page page) {
+        synchronized (first) {
+            answer.getGroupsList().forEach(group -> first.put(group.getGroupId(), group));
+            while (first.size() > page.size() + 1) {
+                first.pollLastEntry();
+            }
+        }
+    }
+
+    private static ListGroupsResponse response(List<GroupSummary> groups, Page page) {
         if (groups.size() <= page.size()) {
             return ListGroupsResponse.newBuilder().addAllGroups(groups).build();
         }
@@ -119,7 +133,14 @@ final class GroupMethods {
         return router.askAbout(
                         request.getGroupId(),
                         showing(ResourceKind.TOPIC).setDescribe(request).build())
-                .thenCompose(answer -> lag.addTo(answer.getDescribe()));
+                .thenCompose(answer -> withLag(answer.getDescribe()));
+    }
+
+    private CompletableFuture<DescribeGroupResponse> withLag(DescribeGroupResponse page) {
+        return memory.during(
+                GroupTopic.partitionOf(page.getGroup().getGroupId()),
+                page.getSerializedSize() + RequestSizes.ofLookups(page.getPartitionsCount()),
+                () -> lag.addTo(page));
     }
 
     private CompletableFuture<DeleteGroupResponse> delete(DeleteGroupRequest request) {

@@ -48,6 +48,7 @@ final class GroupResets {
     private static final int MAX_PARTITIONS = 10_000;
 
     private final GroupRouter router;
+    private final GroupMemory memory;
     private final StartOffsets offsets;
     private final LogViews views;
     private final ClusterView cluster;
@@ -55,11 +56,13 @@ final class GroupResets {
 
     GroupResets(
             GroupRouter router,
+            GroupMemory memory,
             StartOffsets offsets,
             LogViews views,
             ClusterView cluster,
             Clock clock) {
         this.router = router;
+        this.memory = memory;
         this.offsets = offsets;
         this.views = views;
         this.cluster = cluster;
@@ -73,8 +76,7 @@ final class GroupResets {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }
         return selected(request)
-                .thenCompose(selected -> targets(request, selected))
-                .thenCompose(targets -> withEpochs(request.getTo(), targets))
+                .thenCompose(selected -> lookUp(request, selected))
                 .thenCompose(targets -> apply(request, targets));
     }
 
@@ -166,6 +168,16 @@ final class GroupResets {
     }
 
     // New positions
+
+    private CompletableFuture<Map<PartitionId, Found>> lookUp(
+            ResetGroupOffsetsRequest request, Map<TopicId, List<Integer>> selected) {
+        return memory.during(
+                GroupTopic.partitionOf(request.getGroupId()),
+                RequestSizes.ofLookups(selected.values().stream().mapToInt(List::size).sum()),
+                () ->
+                        targets(request, selected)
+                                .thenCompose(targets -> withEpochs(request.getTo(), targets)));
+    }
 
     private CompletableFuture<Map<PartitionId, Found>> targets(
             ResetGroupOffsetsRequest request, Map<TopicId, List<Integer>> selected) {

@@ -14,6 +14,7 @@ import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
+import io.taffrail.broker.coordinator.GroupMemory.Lease;
 import io.taffrail.broker.forward.AttendLink;
 import io.taffrail.broker.forward.ForwardOutcome;
 import io.taffrail.broker.forward.Forwarding;
@@ -39,6 +40,7 @@ final class GroupRouter implements GroupAccess {
     private final Partitions partitions;
     private final GroupCoordinators coordinators;
     private final CoordinatorAnswers answers;
+    private final GroupMemory memory;
     private final Forwarding forwarding;
     private final Supplier<UUID> newId;
 
@@ -53,12 +55,14 @@ final class GroupRouter implements GroupAccess {
             Partitions partitions,
             GroupCoordinators coordinators,
             CoordinatorAnswers answers,
+            GroupMemory memory,
             Forwarding forwarding,
             Supplier<UUID> newId) {
         this.topic = topic;
         this.partitions = partitions;
         this.coordinators = coordinators;
         this.answers = answers;
+        this.memory = memory;
         this.forwarding = forwarding;
         this.newId = newId;
     }
@@ -69,28 +73,36 @@ final class GroupRouter implements GroupAccess {
     public MemberLink join(
             JoinRequest first, Caller caller, Listener listener, Executor callbacks) {
         RoutedLink link = new RoutedLink();
+        int partition = GroupTopic.partitionOf(first.getOpen().getGroupId());
+        Lease lease;
         try {
             GroupRules.checkFirst(first);
+            lease =
+                    memory.admit(partition, RequestSizes.of(first))
+                            .orElseThrow(() -> new RefusedException(memory.busy()));
         } catch (RefusedException e) {
-            Status invalid = StatusTranslator.toStatus(e.failure());
-            callbacks.execute(() -> listener.onEnd(invalid));
+            Status refused = StatusTranslator.toStatus(e.failure());
+            callbacks.execute(() -> listener.onEnd(refused));
             return link;
         }
         JoinRequest request = withMemberId(first);
         var unused =
                 topic.create()
+                        .thenCompose(created -> partitions.find(GroupTopic.query(partition)))
                         .thenCompose(
-                                created ->
-                                        partitions.find(
-                                                GroupTopic.query(
-                                                        GroupTopic.partitionOf(
-                                                                first.getOpen().getGroupId()))))
-                        .thenCompose(found -> connect(found, request, caller, listener, callbacks))
+                                found ->
+                                        connect(found, request, lease, caller, listener, callbacks))
                         .whenComplete(
                                 (coordinator, thrown) -> {
                                     if (thrown == null) {
                                         link.connect(coordinator);
-                                    } else if (!link.isOver()) {
+                                        callbacks.execute(
+                                                () -> {}); // lets the stream see that the link is
+                                                           // ready
+                                        return;
+                                    }
+                                    lease.end();
+                                    if (!link.isOver()) {
                                         Status why = status(thrown);
                                         callbacks.execute(() -> listener.onEnd(why));
                                     }
@@ -107,9 +119,11 @@ final class GroupRouter implements GroupAccess {
         return request.build();
     }
 
+    /** Connects a member. The lease of its request ends when the coordinator counts it itself. */
     private CompletableFuture<MemberLink> connect(
             PartitionLookup found,
             JoinRequest request,
+            Lease lease,
             Caller caller,
             Listener listener,
             Executor callbacks) {
@@ -117,11 +131,11 @@ final class GroupRouter implements GroupAccess {
             return coordinators
                     .of(here.leader())
                     .thenApply(
-                            coordinator ->
-                                    coordinator.join(
-                                            request,
-                                            caller,
-                                            new MemberStream(listener, callbacks)));
+                            coordinator -> {
+                                lease.end();
+                                return coordinator.join(
+                                        request, caller, new MemberStream(listener, callbacks));
+                            });
         }
         if (found instanceof PartitionLookup.Elsewhere leader) {
             AttendRequest first =
@@ -133,13 +147,19 @@ final class GroupRouter implements GroupAccess {
             return CompletableFuture.completedFuture(
                     new RemoteLink(
                             forwarding.attend(
-                                    first, leader, new RemoteListener(listener), callbacks)));
+                                    first, leader, new RemoteListener(listener, lease), callbacks),
+                            lease));
         }
         return CompletableFuture.failedFuture(
                 StatusTranslator.toException(((PartitionLookup.Failed) found).failure()));
     }
 
-    private record RemoteLink(AttendLink link) implements MemberLink {
+    private record RemoteLink(AttendLink link, Lease lease) implements MemberLink {
+        @Override
+        public boolean isReady() {
+            return link.isReady();
+        }
+
         @Override
         public void send(JoinRequest request) {
             link.send(request);
@@ -147,28 +167,33 @@ final class GroupRouter implements GroupAccess {
 
         @Override
         public void disconnect() {
+            lease.end();
             link.disconnect();
         }
 
         @Override
         public void abandon() {
+            lease.end();
             link.abandon();
         }
 
         @Override
         public void dismiss() {
+            lease.end();
             link.dismiss();
         }
     }
 
-    private record RemoteListener(Listener listener) implements AttendLink.Listener {
+    private record RemoteListener(Listener listener, Lease lease) implements AttendLink.Listener {
         @Override
         public void onResponse(JoinResponse response) {
+            lease.end();
             listener.onResponse(response);
         }
 
         @Override
         public void onEnd(Status why) {
+            lease.end();
             listener.onEnd(why);
         }
     }
@@ -255,6 +280,11 @@ final class GroupRouter implements GroupAccess {
      * StatusRuntimeException}.
      */
     CompletableFuture<AskCoordinatorResponse> ask(int partition, AskCoordinatorRequest request) {
+        return memory.during(partition, RequestSizes.of(request), () -> route(partition, request));
+    }
+
+    private CompletableFuture<AskCoordinatorResponse> route(
+            int partition, AskCoordinatorRequest request) {
         return partitions
                 .find(GroupTopic.query(partition))
                 .thenCompose(

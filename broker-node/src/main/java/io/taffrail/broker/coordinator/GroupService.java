@@ -9,6 +9,7 @@ import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.broker.admin.MethodDefinitions;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.group.CoordinatorRules;
+import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.GroupTimeouts;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
@@ -60,6 +61,7 @@ public final class GroupService {
             Clock clock,
             RetentionClock retentionClock,
             Supplier<UUID> newId,
+            GroupLimits limits,
             CoordinatorRules rules) {}
 
     public GroupService(Environment environment) {
@@ -71,6 +73,7 @@ public final class GroupService {
         LogViews views = new LogViews(leaders, cluster);
         GroupTopic topic = new GroupTopic(cluster, environment.controller(), environment.clock());
         GroupCounts counts = new GroupCounts();
+        GroupMemory memory = new GroupMemory(environment.limits());
         coordinators =
                 new GroupCoordinators(
                         environment.brokerId(),
@@ -85,9 +88,10 @@ public final class GroupService {
                                 offsets,
                                 views,
                                 counts,
+                                memory,
                                 GroupTimeouts.DEFAULT,
                                 environment.rules()));
-        figures = new GroupFigures(coordinators, leaders, counts);
+        figures = new GroupFigures(coordinators, leaders, counts, memory);
         CoordinatorAnswers answers = new CoordinatorAnswers(new CommitChecks(cluster, views));
         router =
                 new GroupRouter(
@@ -95,14 +99,17 @@ public final class GroupService {
                         partitions,
                         coordinators,
                         answers,
+                        memory,
                         environment.forwarding(),
                         environment.newId());
         methods =
                 new GroupMethods(
                         router,
                         topic,
+                        memory,
                         new GroupLag(leaders, environment.clock()),
-                        new GroupResets(router, offsets, views, cluster, environment.clock()),
+                        new GroupResets(
+                                router, memory, offsets, views, cluster, environment.clock()),
                         environment.workers(),
                         environment.timer());
         internal =
@@ -110,6 +117,7 @@ public final class GroupService {
                         partitions,
                         coordinators,
                         answers,
+                        memory,
                         environment.workers(),
                         environment.timer());
     }

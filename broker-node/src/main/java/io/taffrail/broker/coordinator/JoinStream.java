@@ -72,7 +72,8 @@ final class JoinStream implements StreamHandler<JoinRequest>, GroupAccess.Listen
 
     @Override
     public boolean proceed() {
-        return stream.isReady(); // a client that does not read gets no more attention
+        // Requests wait in the transport while the client or the coordinator does not read.
+        return stream.isReady() && link.map(MemberLink::isReady).orElse(true);
     }
 
     @Override

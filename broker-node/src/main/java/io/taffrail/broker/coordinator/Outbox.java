@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import io.taffrail.broker.coordinator.GroupMemory.Lease;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayDeque;
@@ -34,6 +35,11 @@ final class Outbox {
     /** Adds a message to a member. */
     void add(long endOffset, Runnable send) {
         waiting.add(new Item(endOffset, Long.MAX_VALUE, send, why -> {}));
+    }
+
+    /** Ends a lease once everything before it has left. */
+    void add(long endOffset, Lease lease) {
+        waiting.add(new Item(endOffset, Long.MAX_VALUE, lease::end, why -> lease.end()));
     }
 
     /** Sends what waits for offsets up to the high watermark. */

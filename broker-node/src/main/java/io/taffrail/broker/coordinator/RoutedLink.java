@@ -30,6 +30,11 @@ final class RoutedLink implements MemberLink {
     }
 
     @Override
+    public synchronized boolean isReady() {
+        return coordinator.filter(MemberLink::isReady).isPresent();
+    }
+
+    @Override
     public void send(JoinRequest request) {
         pass(link -> link.send(request));
     }

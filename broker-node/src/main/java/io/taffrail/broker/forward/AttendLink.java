@@ -66,6 +66,14 @@ public final class AttendLink {
         watch.close();
     }
 
+    /**
+     * Returns whether the call takes a request without queueing it. The executor runs a task when
+     * that begins.
+     */
+    public synchronized boolean isReady() {
+        return !over && call.isReady();
+    }
+
     /** Sends a request, unless the call has ended. */
     public synchronized void send(JoinRequest request) {
         if (!over) {

@@ -41,8 +41,7 @@ final class Commits {
                                     .formatted(
                                             progress.topic(), progress.partition().partition())));
         }
-        store(draft, groupId, progress);
-        return Optional.empty();
+        return store(draft, groupId, progress);
     }
 
     /** Stores a position of a program that is not a member, unless the partition has an owner. */
@@ -62,39 +61,52 @@ final class Commits {
         if (claim.isEmpty() && !draft.exists(progress.partition())) {
             return Optional.of(Coordinator.unknown(progress.partition()));
         }
-        draft.create(groupId, OptionalLong.of(draft.now().wallMs()));
-        if (claim.isEmpty()) {
+        Optional<LogFailure> refusal =
+                claim.isPresent()
+                        ? store(draft, groupId, progress)
+                        : storeFirst(draft, groupId, progress);
+        draft.share(groupId, Roster.Share.NOW); // it may have had no position before
+        return refusal;
+    }
+
+    private static Optional<LogFailure> storeFirst(Draft draft, String groupId, Progress progress) {
+        Optional<LogFailure> refusal =
+                Growth.ofStored(draft, groupId, Sizes.ofClaim(progress.metadata()));
+        if (refusal.isEmpty()) {
+            long nowMs = draft.now().wallMs();
+            draft.create(groupId, OptionalLong.of(nowMs));
             draft.put(
                     groupId,
                     progress.partition(),
                     Claim.startingAt(draft.nextGrant(), progress.position())
-                            .committed(
-                                    progress.position(),
-                                    progress.metadata(),
-                                    draft.now().wallMs()));
-        } else {
-            store(draft, groupId, progress);
+                            .committed(progress.position(), progress.metadata(), nowMs));
         }
-        draft.share(groupId, Roster.Share.NOW); // it may have had no position before
-        return Optional.empty();
+        return refusal;
     }
 
     /**
      * Stores a position whose sender has the right to do so. An older one changes nothing (G8), and
-     * neither does the same one, which then writes nothing (G15).
+     * neither does the same one, which then writes nothing (G15). Returns a failure if there is no
+     * room for longer metadata (G18).
      */
-    static void store(Draft draft, String groupId, Progress progress) {
+    static Optional<LogFailure> store(Draft draft, String groupId, Progress progress) {
         Claim claim = draft.table().claim(groupId, progress.partition()).orElseThrow();
         boolean moves = !claim.hasPosition() || progress.position().isAfter(claim.position());
         boolean changesMetadata =
                 !claim.position().isAfter(progress.position())
                         && !progress.metadata().equals(claim.metadata());
-        if (moves || changesMetadata) {
+        if (!moves && !changesMetadata) {
+            return Optional.empty();
+        }
+        long growth = Sizes.ofClaim(progress.metadata()) - Sizes.ofClaim(claim.metadata());
+        Optional<LogFailure> refusal = Growth.ofStored(draft, groupId, growth);
+        if (refusal.isEmpty()) {
             LogPosition to = moves ? progress.position() : claim.position(); // keeps its epoch
             draft.put(
                     groupId,
                     progress.partition(),
                     claim.committed(to, progress.metadata(), draft.now().wallMs()));
         }
+        return refusal;
     }
 }

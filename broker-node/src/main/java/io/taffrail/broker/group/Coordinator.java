@@ -16,8 +16,12 @@ public final class Coordinator {
 
     /** Decides about events that happened in this order. */
     public static Decision decide(
-            CoordinatorState state, List<Event> events, Moment now, GroupTimeouts timeouts) {
-        Draft draft = new Draft(state, now, timeouts);
+            CoordinatorState state,
+            List<Event> events,
+            Moment now,
+            GroupTimeouts timeouts,
+            Room room) {
+        Draft draft = new Draft(state, now, timeouts, room);
         List<Reply> replies = new ArrayList<>(events.size());
         for (Event event : events) {
             replies.add(decide(draft, event));

@@ -24,8 +24,9 @@ public interface CoordinatorRules {
                         CoordinatorState state,
                         List<Event> events,
                         Moment now,
-                        GroupTimeouts timeouts) {
-                    return Coordinator.decide(state, events, now, timeouts);
+                        GroupTimeouts timeouts,
+                        Room room) {
+                    return Coordinator.decide(state, events, now, timeouts, room);
                 }
             };
 
@@ -38,5 +39,10 @@ public interface CoordinatorRules {
             GroupTimeouts timeouts);
 
     /** Decides about events that happened in this order. */
-    Decision decide(CoordinatorState state, List<Event> events, Moment now, GroupTimeouts timeouts);
+    Decision decide(
+            CoordinatorState state,
+            List<Event> events,
+            Moment now,
+            GroupTimeouts timeouts,
+            Room room);
 }

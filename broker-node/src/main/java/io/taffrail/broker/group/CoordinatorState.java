@@ -16,6 +16,7 @@ import org.pcollections.PMap;
  *
  * @param table what the log holds
  * @param rosters members of the groups, by group id
+ * @param memberBytes sum of the rosters' bytes
  * @param seats member of each open stream
  * @param lastGrant last grant that was given; the leader epoch is in the upper 32 bits
  * @param cleanUpMs time at which idle groups are looked for
@@ -23,6 +24,7 @@ import org.pcollections.PMap;
 public record CoordinatorState(
         GroupTable table,
         PMap<String, Roster> rosters,
+        long memberBytes,
         PMap<Long, Seat> seats,
         MetadataImage metadata,
         long lastGrant,
@@ -54,6 +56,7 @@ public record CoordinatorState(
         return new CoordinatorState(
                 table,
                 rosters,
+                rosters.values().stream().mapToLong(Roster::bytes).sum(),
                 HashTreePMap.empty(),
                 metadata,
                 // Higher if a coordinator of this epoch has failed, and begins again
@@ -74,7 +77,7 @@ public record CoordinatorState(
                 last = Math.max(last, claim.grant());
             }
         }
-        return new CoordinatorState(table, rosters, seats, metadata, last, cleanUpMs);
+        return new CoordinatorState(table, rosters, memberBytes, seats, metadata, last, cleanUpMs);
     }
 
     private static Roster missingOwners(
@@ -110,6 +113,20 @@ public record CoordinatorState(
     /** Returns the members of a group. */
     public Roster roster(String groupId) {
         return rosters.getOrDefault(groupId, Roster.EMPTY);
+    }
+
+    /** Returns whether members want partitions for whose positions there was no room (G18). */
+    public boolean waitsForRoom(String groupId) {
+        Roster roster = roster(groupId);
+        return roster.seeking().isEmpty()
+                && roster.all().stream()
+                        .filter(Member::connected)
+                        .flatMap(member -> member.terms().topics().stream())
+                        .distinct()
+                        .flatMap(name -> metadata.topic(name).stream())
+                        .flatMap(topic -> topic.partitions().stream())
+                        .map(entry -> new PartitionId(entry.topicId(), entry.partition()))
+                        .anyMatch(partition -> table.claim(groupId, partition).isEmpty());
     }
 
     /** Returns a group that this build can serve. */

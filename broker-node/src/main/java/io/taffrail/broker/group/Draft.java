@@ -21,6 +21,7 @@ import org.pcollections.PMap;
 final class Draft {
     private final Moment now;
     private final GroupTimeouts timeouts;
+    private final Room room;
     private final Map<Object, GroupRecord> records = new LinkedHashMap<>();
     private final List<Message> messages = new ArrayList<>();
     private final List<Long> heartbeats = new ArrayList<>();
@@ -31,14 +32,18 @@ final class Draft {
     private PMap<String, Roster> rosters;
     private PMap<Long, Seat> seats;
     private MetadataImage metadata;
+    private long memberBytes;
+    private long soughtBytes;
     private long lastGrant;
     private long cleanUpMs;
 
-    Draft(CoordinatorState state, Moment now, GroupTimeouts timeouts) {
+    Draft(CoordinatorState state, Moment now, GroupTimeouts timeouts, Room room) {
         this.now = now;
         this.timeouts = timeouts;
+        this.room = room;
         table = state.table();
         rosters = state.rosters();
+        memberBytes = state.memberBytes();
         seats = state.seats();
         metadata = state.metadata();
         lastGrant = state.lastGrant();
@@ -47,7 +52,8 @@ final class Draft {
 
     Decision decided(List<Reply> replies) {
         return new Decision(
-                new CoordinatorState(table, rosters, seats, metadata, lastGrant, cleanUpMs),
+                new CoordinatorState(
+                        table, rosters, memberBytes, seats, metadata, lastGrant, cleanUpMs),
                 List.copyOf(records.values()),
                 messages,
                 replies,
@@ -61,6 +67,18 @@ final class Draft {
 
     GroupTimeouts timeouts() {
         return timeouts;
+    }
+
+    GroupLimits limits() {
+        return room.limits();
+    }
+
+    long storedBytesOfBroker() {
+        return room.otherStoredBytes() + table.bytes() + soughtBytes;
+    }
+
+    long memberBytesOfBroker() {
+        return room.otherMemberBytes() + memberBytes;
     }
 
     // Stored state
@@ -106,7 +124,7 @@ final class Draft {
     void delete(String groupId) {
         deletePartitions(groupId);
         write(new GroupRecord.OfGroup(groupId, Optional.empty()));
-        rosters = rosters.minus(groupId);
+        forget(groupId);
     }
 
     private void deletePartitions(String groupId) {
@@ -139,6 +157,7 @@ final class Draft {
     }
 
     void put(String groupId, Roster roster) {
+        memberBytes += roster.bytes() - roster(groupId).bytes();
         rosters = rosters.plus(groupId, roster);
         touched.add(groupId);
     }
@@ -151,6 +170,7 @@ final class Draft {
     }
 
     void forget(String groupId) {
+        memberBytes -= roster(groupId).bytes();
         rosters = rosters.minus(groupId);
     }
 
@@ -210,6 +230,7 @@ final class Draft {
 
     void ask(StartQuery query) {
         queries.add(query);
+        soughtBytes += query.bytes();
     }
 
     /** Returns the form in which members receive a partition. */

@@ -14,10 +14,11 @@ import org.pcollections.TreePMap;
  * normal operation and in replay (G5). Immutable.
  */
 public final class GroupTable {
-    public static final GroupTable EMPTY = new GroupTable(TreePMap.empty(), 0);
+    public static final GroupTable EMPTY = new GroupTable(TreePMap.empty(), 0, 0);
 
     private final PMap<String, Group> groups;
     private final long highestGrant;
+    private final long bytes;
 
     private record Group(Optional<GroupEntry> entry, PSortedMap<PartitionId, Claim> claims) {
         static final Group NONE = new Group(Optional.empty(), TreePMap.empty());
@@ -27,15 +28,17 @@ public final class GroupTable {
         }
     }
 
-    private GroupTable(PMap<String, Group> groups, long highestGrant) {
+    private GroupTable(PMap<String, Group> groups, long highestGrant, long bytes) {
         this.groups = groups;
         this.highestGrant = highestGrant;
+        this.bytes = bytes;
     }
 
     /** Returns the table after one more record. */
     public GroupTable apply(GroupRecord record) {
         Group before = groups.getOrDefault(record.groupId(), Group.NONE);
         Group after;
+        long growth;
         long highest = highestGrant;
         if (record instanceof GroupRecord.OfPartition claim) {
             highest = Math.max(highest, claim.value().map(Claim::grant).orElse(0L));
@@ -45,14 +48,32 @@ public final class GroupTable {
                             claim.value().isPresent()
                                     ? before.claims.plus(claim.partition(), claim.value().get())
                                     : before.claims.minus(claim.partition()));
+            growth =
+                    size(claim.value())
+                            - size(Optional.ofNullable(before.claims.get(claim.partition())));
         } else {
             after = new Group(((GroupRecord.OfGroup) record).value(), before.claims);
+            growth = size(record.groupId(), after.entry) - size(record.groupId(), before.entry);
         }
         return new GroupTable(
                 after.isEmpty()
                         ? groups.minus(record.groupId())
                         : groups.plus(record.groupId(), after),
-                highest);
+                highest,
+                bytes + growth);
+    }
+
+    private static long size(Optional<Claim> claim) {
+        return claim.isPresent() ? Sizes.ofClaim(claim.get().metadata()) : 0;
+    }
+
+    private static long size(String groupId, Optional<GroupEntry> entry) {
+        return entry.isPresent() ? Sizes.ofGroup(groupId, entry.get().knownTopics()) : 0;
+    }
+
+    /** Returns an estimate of the heap that the table occupies. */
+    public long bytes() {
+        return bytes;
     }
 
     /**

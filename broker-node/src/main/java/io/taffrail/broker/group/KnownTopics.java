@@ -44,6 +44,10 @@ final class KnownTopics {
                 .forEach(names::add);
         names.addAll(group.get().knownTopics());
         GroupEntry knowing = group.get().knowing(names.stream().limit(MAX_NAMES).sorted().toList());
-        draft.put(groupId, knowing);
+        long growth =
+                Sizes.ofTopics(knowing.knownTopics()) - Sizes.ofTopics(group.get().knownTopics());
+        if (Growth.ofStored(draft, groupId, growth).isEmpty()) {
+            draft.put(groupId, knowing);
+        }
     }
 }

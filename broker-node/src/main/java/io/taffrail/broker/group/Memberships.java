@@ -25,7 +25,8 @@ final class Memberships {
     static void opened(Draft draft, Event.Opened event) {
         String groupId = event.groupId();
         Optional<GroupEntry> group = draft.table().group(groupId);
-        Optional<LogFailure> refusal = Coordinator.unusable(draft, groupId);
+        Optional<LogFailure> refusal =
+                Coordinator.unusable(draft, groupId).or(() -> Growth.ofJoin(draft, event));
         if (refusal.isPresent()) {
             draft.end(event.stream(), refusal);
             return;
@@ -175,21 +176,24 @@ final class Memberships {
         Member member = draft.roster(groupId).member(seat.get().memberId()).orElseThrow();
         Member heard = member.heard(draft.now().ms() + draft.timeouts().sessionMs());
         draft.put(groupId, draft.roster(groupId).with(heard));
+        List<LogFailure> unstored = new ArrayList<>();
         for (Progress released : event.released()) {
-            released(draft, groupId, member.id(), released);
+            released(draft, groupId, member.id(), released).ifPresent(unstored::add);
         }
         if (event.leaves()) {
             remove(draft, groupId, member.id());
-            draft.end(event.stream(), Optional.empty());
+            draft.end(event.stream(), unstored.stream().findFirst());
         }
     }
 
-    private static void released(Draft draft, String groupId, String memberId, Progress released) {
+    /** Frees a partition. Returns why its final position is not stored, if it is refused. */
+    private static Optional<LogFailure> released(
+            Draft draft, String groupId, String memberId, Progress released) {
         if (!owns(draft, groupId, memberId, released)) {
-            return; // it names an older grant (G3)
+            return Optional.empty(); // it names an older grant (G3)
         }
         PartitionId partition = released.partition();
-        Commits.store(draft, groupId, released);
+        Optional<LogFailure> refusal = Commits.store(draft, groupId, released);
         draft.put(
                 groupId,
                 partition,
@@ -200,6 +204,7 @@ final class Memberships {
                 groupId,
                 roster.with(member.withRevoked(member.revoked().minus(partition)))
                         .toShare(Share.NOW));
+        return refusal;
     }
 
     static void ended(Draft draft, Event.Ended event) {

@@ -19,7 +19,9 @@ final class Resets {
 
     static Reply reset(Draft draft, Event.Reset event) {
         String groupId = event.groupId();
-        Optional<LogFailure> refusal = Coordinator.unusable(draft, groupId);
+        Optional<LogFailure> refusal =
+                Coordinator.unusable(draft, groupId)
+                        .or(() -> Growth.ofPositions(draft, groupId, event.positions().keySet()));
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
         }

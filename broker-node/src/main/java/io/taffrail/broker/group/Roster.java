@@ -15,6 +15,7 @@ import org.pcollections.TreePMap;
  * Members of a group, and what the coordinator is doing for the group. Exists only in memory: a new
  * coordinator builds it again. Immutable.
  *
+ * @param bytes estimate of the heap that the members occupy
  * @param seeking topics whose leaders were asked for start offsets
  * @param seekMs time at which to look for start offsets that are still missing
  * @param share whether the partitions must be shared again
@@ -22,6 +23,7 @@ import org.pcollections.TreePMap;
  */
 public record Roster(
         PSortedMap<String, Member> members,
+        long bytes,
         PSet<TopicId> seeking,
         long seekMs,
         Share share,
@@ -40,6 +42,7 @@ public record Roster(
     static final Roster EMPTY =
             new Roster(
                     TreePMap.empty(),
+                    0,
                     HashTreePSet.empty(),
                     Long.MIN_VALUE, // the last members may have left before they were found
                     Share.NO,
@@ -67,36 +70,43 @@ public record Roster(
     }
 
     Roster with(Member member) {
-        return new Roster(members.plus(member.id(), member), seeking, seekMs, share, shareMs);
+        Optional<Terms> before = member(member.id()).map(Member::terms);
+        long growth =
+                before.equals(Optional.of(member.terms()))
+                        ? 0
+                        : Sizes.ofMember(member.terms()) - before.map(Sizes::ofMember).orElse(0L);
+        return new Roster(
+                members.plus(member.id(), member), bytes + growth, seeking, seekMs, share, shareMs);
     }
 
     Roster without(String memberId) {
-        return new Roster(members.minus(memberId), seeking, seekMs, share, shareMs);
+        long freed = Sizes.ofMember(members.get(memberId).terms());
+        return new Roster(members.minus(memberId), bytes - freed, seeking, seekMs, share, shareMs);
     }
 
     Roster seeking(TopicId topicId) {
-        return new Roster(members, seeking.plus(topicId), seekMs, share, shareMs);
+        return new Roster(members, bytes, seeking.plus(topicId), seekMs, share, shareMs);
     }
 
     /** Returns a copy after an answer; {@code nextMs} is the time to ask again, or NEVER. */
     Roster sought(TopicId topicId, long nextMs) {
-        return new Roster(members, seeking.minus(topicId), nextMs, share, shareMs);
+        return new Roster(members, bytes, seeking.minus(topicId), nextMs, share, shareMs);
     }
 
     /** Returns a copy that asks at {@code timeMs} for offsets that are still missing. */
     Roster seekingAt(long timeMs) {
-        return new Roster(members, seeking, timeMs, share, shareMs);
+        return new Roster(members, bytes, seeking, timeMs, share, shareMs);
     }
 
     /** Returns a copy whose partitions must be shared again, not later than {@code when} says. */
     Roster toShare(Share when) {
         return when.compareTo(share) > 0
-                ? new Roster(members, seeking, seekMs, when, shareMs)
+                ? new Roster(members, bytes, seeking, seekMs, when, shareMs)
                 : this;
     }
 
     Roster shared(long nextMs) {
-        return new Roster(members, seeking, seekMs, Share.NO, nextMs);
+        return new Roster(members, bytes, seeking, seekMs, Share.NO, nextMs);
     }
 
     boolean isToBeShared(long nowMs) {

@@ -39,7 +39,11 @@ final class Starts {
         boolean isRead =
                 missing.size() < topic.get().partitions().size()
                         || KnownTopics.contains(draft, groupId, topicName);
-        ask(draft, new StartQuery(groupId, topicId, missing, isRead ? GroupStart.EARLIEST : start));
+        StartQuery query =
+                new StartQuery(groupId, topicId, missing, isRead ? GroupStart.EARLIEST : start);
+        if (Growth.ofStored(draft, groupId, query.bytes()).isEmpty()) { // else at the next clean-up
+            ask(draft, query);
+        }
     }
 
     private static void ask(Draft draft, StartQuery query) {
@@ -59,7 +63,7 @@ final class Starts {
             return;
         }
         Optional<TopicImage> topic = draft.metadata().topic(query.topicId());
-        if (topic.isPresent()) {
+        if (topic.isPresent() && Growth.ofPositions(draft, groupId, query.ids()).isEmpty()) {
             for (int partition : query.partitions()) {
                 found(
                         draft,
@@ -105,7 +109,7 @@ final class Starts {
     /** Asks again for offsets that are still missing, if it is time to. */
     static void seekAgain(Draft draft, String groupId) {
         Roster roster = draft.roster(groupId);
-        if (draft.now().ms() < roster.seekMs()) {
+        if (roster.members().isEmpty() || draft.now().ms() < roster.seekMs()) {
             return;
         }
         List<StartQuery> queries = new ArrayList<>();

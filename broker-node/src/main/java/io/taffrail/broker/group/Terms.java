@@ -35,6 +35,11 @@ public record Terms(
         return new Terms(topics, 0, 0, GroupStart.EARLIEST, Assignor.UNIFORM, "", "", principal);
     }
 
+    /** Returns whether the terms come from {@link #unknown}. Those of a client have timeouts. */
+    boolean isUnknown() {
+        return releaseTimeoutMs == 0;
+    }
+
     /** Strategy for assigning partitions to members. */
     public enum Assignor {
         /** Balances the number of partitions. */

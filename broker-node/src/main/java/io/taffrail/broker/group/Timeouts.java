@@ -23,6 +23,16 @@ final class Timeouts {
         }
         if (draft.takeCleanUp()) {
             List.copyOf(draft.table().groupIds()).forEach(groupId -> cleanUp(draft, groupId));
+            List.copyOf(draft.groupsWithMembers()).forEach(groupId -> seekMissing(draft, groupId));
+        }
+    }
+
+    /**
+     * Starts the partitions for which there was no room (G18), without skipping what arrived since.
+     */
+    private static void seekMissing(Draft draft, String groupId) {
+        for (String topic : draft.roster(groupId).topics()) {
+            Starts.seek(draft, groupId, topic, GroupStart.EARLIEST);
         }
     }
 

@@ -101,6 +101,7 @@ final class BrokerServices implements AutoCloseable {
                         setting.clock(),
                         held.retentionClock(),
                         setting.environment().machine()::newId,
+                        setting.config().limits().groups(),
                         setting.environment().groups()));
     }
 

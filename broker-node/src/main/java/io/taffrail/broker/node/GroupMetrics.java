@@ -11,7 +11,10 @@ import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.taffrail.broker.coordinator.GroupFigures;
+import io.taffrail.broker.coordinator.GroupMemory;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.ToLongFunction;
 
 /** Metrics of the consumer groups that this broker coordinates. Their number is bounded. */
 final class GroupMetrics implements MultiCollector {
@@ -47,12 +50,33 @@ final class GroupMetrics implements MultiCollector {
                                 + " broker lists at most "
                                 + GroupFigures.LISTED,
                         latest.unlisted()),
+                memory(
+                        "taffrail_group_memory_bytes",
+                        "Estimated memory of consumer groups: stored, members or requests",
+                        GroupMemory.Part::bytes),
+                memory(
+                        "taffrail_group_memory_limit_bytes",
+                        "Share of groups.max.bytes for this part of the consumer groups",
+                        GroupMemory.Part::limitBytes),
                 new GaugeSnapshot(
                         new MetricMetadata(
                                 "taffrail_group_lag_records",
                                 "Committed records of the partition that the consumer group has not"
                                         + " processed yet"),
                         latest.lags().stream().map(GroupMetrics::point).toList()));
+    }
+
+    private MetricSnapshot memory(
+            String name, String help, ToLongFunction<GroupMemory.Part> value) {
+        List<GaugeDataPointSnapshot> points = new ArrayList<>();
+        for (GroupMemory.Part part : figures.memory()) {
+            points.add(
+                    new GaugeDataPointSnapshot(
+                            (double) value.applyAsLong(part),
+                            Labels.of("part", part.name()),
+                            null));
+        }
+        return new GaugeSnapshot(new MetricMetadata(name, help), points);
     }
 
     private static GaugeDataPointSnapshot point(GroupFigures.Lag lag) {

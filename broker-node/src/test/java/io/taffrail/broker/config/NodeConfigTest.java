@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.broker.fetch.FetchLimits;
+import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.security.CertificateMapping;
 import io.taffrail.broker.security.SecurityConfig;
@@ -95,6 +96,7 @@ final class NodeConfigTest {
                     "produce.waiting.bytes.per.stream=1717",
                     "fetch.max.response.bytes=1818",
                     "fetch.buffer.bytes=1919191",
+                    "groups.max.bytes=20202020",
                     "topic.flush=os",
                     "topic.min.insync.replicas=1");
 
@@ -161,6 +163,7 @@ final class NodeConfigTest {
                                         ApiLimits.DEFAULTS,
                                         ProduceLimits.DEFAULT,
                                         FetchLimits.DEFAULT,
+                                        GroupLimits.forHeap(Runtime.getRuntime().maxMemory()),
                                         ProducerLimit.auto()),
                                 LogFormat.TEXT,
                                 new TracesConfig(Optional.empty(), 1),
@@ -221,6 +224,7 @@ final class NodeConfigTest {
                                                 1919191,
                                                 FetchLimits.DEFAULT.idleInterval(),
                                                 FetchLimits.DEFAULT.tailAge()),
+                                        new GroupLimits(20202020),
                                         1716),
                                 LogFormat.JSON,
                                 new TracesConfig(

@@ -5,10 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.rpc.Status;
+import io.grpc.Server;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.netty.NettyServerBuilder;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Membership;
@@ -19,10 +23,13 @@ import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.CoordinatorRules;
 import io.taffrail.broker.group.GroupEntry;
+import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.UnknownFields;
+import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.peer.PeerChannels;
+import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.testing.Eventually;
 import io.taffrail.broker.testing.FakeActiveController;
 import io.taffrail.broker.testing.FakeClusterView;
@@ -33,10 +40,14 @@ import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
+import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicPartition;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -52,6 +63,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -67,11 +79,7 @@ class GroupServiceTest {
     private final FakeClusterView cluster = new FakeClusterView();
     private final FakePartitions partitions = new FakePartitions();
     private final ScheduledExecutorService thread = Executors.newScheduledThreadPool(1);
-    private final PeerChannels peers =
-            new PeerChannels(
-                    address -> {
-                        throw new AssertionError("connected to " + address);
-                    });
+    private final PeerChannels peers = new PeerChannels(new NettyChannelFactory());
     private final FakeLogs logs = new FakeLogs();
     private GroupService service;
     private GroupAccess groups;
@@ -92,25 +100,29 @@ class GroupServiceTest {
                         PARTITIONS,
                         BROKER));
         lead(1);
-        service =
-                new GroupService(
-                        new GroupService.Environment(
-                                BROKER,
-                                cluster,
-                                new FakeActiveController(),
-                                partitions,
-                                new Forwarding(peers, cluster, thread, thread, Clock.SYSTEM),
-                                logs::listOffsets,
-                                thread,
-                                thread,
-                                Runnable::run,
-                                thread,
-                                Clock.SYSTEM,
-                                new RetentionClock(Clock.SYSTEM),
-                                UUID::randomUUID,
-                                CoordinatorRules.PROTOCOL));
+        service = service(BROKER, partitions);
         service.start();
         groups = service.access();
+    }
+
+    private GroupService service(int brokerId, FakePartitions led) {
+        return new GroupService(
+                new GroupService.Environment(
+                        brokerId,
+                        cluster,
+                        new FakeActiveController(),
+                        led,
+                        new Forwarding(peers, cluster, thread, thread, Clock.SYSTEM),
+                        logs::listOffsets,
+                        thread,
+                        thread,
+                        Runnable::run,
+                        thread,
+                        Clock.SYSTEM,
+                        new RetentionClock(Clock.SYSTEM),
+                        UUID::randomUUID,
+                        new GroupLimits(4 << 20),
+                        CoordinatorRules.PROTOCOL));
     }
 
     @AfterEach
@@ -174,12 +186,16 @@ class GroupServiceTest {
         private final MemberLink link;
 
         Client(Membership.Builder terms) {
+            this(terms, Optional.empty());
+        }
+
+        Client(Membership.Builder terms, Optional<String> principal) {
             link =
                     groups.join(
                             JoinRequest.newBuilder()
                                     .setOpen(terms.setGroupId(GROUP).addTopics(TOPIC))
                                     .build(),
-                            new Caller("10.0.0.9:1234", Optional.empty()),
+                            new Caller("10.0.0.9:1234", principal),
                             this,
                             thread);
         }
@@ -402,5 +418,103 @@ class GroupServiceTest {
                                 .values())
                 .hasSameSizeAs(questions)
                 .noneMatch(OffsetResult::hasError);
+    }
+
+    private long used(String part) {
+        return service.figures().memory().stream()
+                .filter(each -> each.name().equals(part))
+                .mapToLong(GroupMemory.Part::bytes)
+                .sum();
+    }
+
+    @Test
+    void commitsThatWaitForFollowersAreLimited() throws Exception {
+        CommitRequest.Builder request =
+                commit(GroupPosition.newBuilder().setTopic(TOPIC).build(), 0).toBuilder();
+        await(groups.commit(request.build(), Optional.empty()));
+        leader.holdCommits();
+        request.getPositionsBuilder(0).setMetadata("x".repeat(4_096));
+        var answers =
+                Stream.generate(() -> groups.commit(request.build(), Optional.empty()))
+                        .limit(300)
+                        .toList();
+        assertThatThrownBy(() -> await(answers.get(299))).hasMessageContaining(GroupLimits.SETTING);
+
+        leader.releaseCommits();
+        assertThat(await(answers.get(0)).getResults(0).getCode()).isZero();
+        Eventually.until("the memory is returned", () -> used("requests") == 0);
+    }
+
+    @Test
+    void aMemberCannotQueueMessagesWithoutEnd() throws Exception {
+        Client client = new Client(Membership.newBuilder());
+        List<GroupPosition> owned = client.assigned(PARTITIONS);
+        leader.refuseAppends(Optional.of(LogFailure.of(LogError.DISK_FULL, "no space")));
+        for (int i = 0; i < 2_000; i++) {
+            client.link.send(JoinRequest.newBuilder().addAllReleased(owned).build());
+        }
+        assertThat(client.end()).isEqualTo(LogError.RECONNECT.name());
+        assertThat(used("requests")).isBetween(1L, 1L << 20);
+
+        leader.end(LogFailure.of(LogError.RECONNECT, "another broker leads"));
+        Eventually.until(
+                "the memory is returned",
+                () -> service.figures().memory().stream().allMatch(part -> part.bytes() == 0));
+    }
+
+    @Test
+    void aStalledCoordinatorLeavesRoomForTheOthers() {
+        GroupMemory memory = new GroupMemory(new GroupLimits(4 << 20));
+        assertThat(memory.admit(0, 16 << 20)).isPresent();
+        assertThat(memory.admit(0, 2_000)).isEmpty();
+        assertThat(memory.admit(1, 2_000)).isPresent();
+    }
+
+    /** Serves the coordinator on a port, and lets the test's clients call another broker. */
+    private Server forward() throws IOException {
+        var consume =
+                ServerMethodDefinition.create(
+                        GroupServiceGrpc.getConsumeMethod(),
+                        (call, headers) -> {
+                            throw new AssertionError("Consume is not forwarded");
+                        });
+        InetAddress here = InetAddress.getLoopbackAddress();
+        Server server =
+                NettyServerBuilder.forAddress(new InetSocketAddress(here, 0))
+                        .directExecutor()
+                        .addServices(service.definitions(consume))
+                        .build()
+                        .start();
+        HostPort address = new HostPort(here.getHostAddress(), server.getPort());
+        FakePartitions elsewhere = new FakePartitions();
+        elsewhere.put(
+                GroupTopic.NAME,
+                GroupTopic.partitionOf(GROUP),
+                new PartitionLookup.Elsewhere(leader.partition(), BROKER, address, 1));
+        service = service(BROKER + 1, elsewhere);
+        groups = service.access();
+        return server;
+    }
+
+    @Test
+    void aForwardingBrokerReportsPrincipalsAndDismissals() throws Exception {
+        Optional<String> own = Optional.of("cert:a");
+        Optional<String> other = Optional.of("cert:b");
+        Membership terms = Membership.newBuilder().setMemberId("worker").build();
+        Server server = forward();
+        try {
+            Client first = new Client(terms.toBuilder(), own);
+            List<GroupPosition> owned = first.assigned(PARTITIONS);
+            assertThat(new Client(terms.toBuilder().addAllOwned(owned), other).end())
+                    .isEqualTo("MEMBER_EXISTS");
+            first.link.dismiss();
+            CommitResponse guessed = await(groups.commit(commit(owned.get(0), 9), other));
+            assertThat(StatusTranslator.reason(guessed.getResults(0))).isEqualTo("GRANT_LOST");
+
+            assertThat(new Client(terms.toBuilder(), own).assigned(PARTITIONS)).hasSize(PARTITIONS);
+            assertThat(used("requests")).isZero();
+        } finally {
+            server.shutdownNow();
+        }
     }
 }

@@ -77,6 +77,7 @@ final class GroupDriver {
     final List<StartQuery> openQueries = new ArrayList<>();
     boolean leadersAnswer = true;
     long startOffset;
+    Room room = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0);
     long wallMs = 1_000_000_000_000L;
     CoordinatorState state;
     Decision last;
@@ -231,12 +232,18 @@ final class GroupDriver {
     }
 
     void decide(Event... events) {
-        last = Coordinator.decide(state, List.of(events), moment(), TIMEOUTS);
+        last = Coordinator.decide(state, List.of(events), moment(), TIMEOUTS, room);
         state = last.next();
         log.addAll(last.records());
         assertThat(new HashSet<>(last.records().stream().map(GroupRecord::key).toList()))
                 .hasSameSizeAs(last.records());
         assertThat(replay()).isEqualTo(state.table());
+        assertThat(state.memberBytes())
+                .isEqualTo(
+                        state.rosters().values().stream()
+                                .flatMap(roster -> roster.all().stream())
+                                .mapToLong(member -> Sizes.ofMember(member.terms()))
+                                .sum());
         Decision decision = last;
         decision.messages().forEach(this::deliver);
         openQueries.addAll(decision.queries());

@@ -24,6 +24,7 @@ final class BuggyCoordinator {
                 ? new CoordinatorState(
                         state.table(),
                         state.rosters(),
+                        state.memberBytes(),
                         state.seats(),
                         state.metadata(),
                         1L << 32,
@@ -31,7 +32,8 @@ final class BuggyCoordinator {
                 : state;
     }
 
-    Decision decide(CoordinatorState state, Event event, Moment now, GroupTimeouts timeouts) {
+    Decision decide(
+            CoordinatorState state, Event event, Moment now, GroupTimeouts timeouts, Room room) {
         if (event instanceof Event.Opened opened) {
             memberIds.put(opened.stream(), opened.memberId());
         }
@@ -45,9 +47,10 @@ final class BuggyCoordinator {
             }
         }
         Event seen = misunderstood(state, event);
-        Decision decision = Coordinator.decide(misled(state, event), List.of(seen), now, timeouts);
+        Decision decision =
+                Coordinator.decide(misled(state, event), List.of(seen), now, timeouts, room);
         if (bug == GroupBug.REASSIGNED_BEFORE_RELEASED) {
-            return withReleases(decision, now, timeouts);
+            return withReleases(decision, now, timeouts, room);
         }
         if (!seen.equals(event) && bug == GroupBug.NEW_PROCESS_KEEPS_GRANTS) {
             Event.Opened opened = (Event.Opened) seen;
@@ -86,6 +89,7 @@ final class BuggyCoordinator {
                 return new CoordinatorState(
                         state.table(),
                         state.rosters().plus(opened.groupId(), roster.with(gone)),
+                        state.memberBytes(),
                         state.seats(),
                         state.metadata(),
                         state.lastGrant(),
@@ -224,6 +228,7 @@ final class BuggyCoordinator {
                 new CoordinatorState(
                         table,
                         state.rosters(),
+                        state.memberBytes(),
                         state.seats(),
                         state.metadata(),
                         state.lastGrant(),
@@ -232,7 +237,8 @@ final class BuggyCoordinator {
     }
 
     /** Adds the decisions about releases of all partitions that are being revoked. */
-    private static Decision withReleases(Decision decision, Moment now, GroupTimeouts timeouts) {
+    private static Decision withReleases(
+            Decision decision, Moment now, GroupTimeouts timeouts, Room room) {
         List<Event> releases = new ArrayList<>();
         for (Message message : decision.messages()) {
             if (message instanceof Message.Changed changes && !changes.revoked().isEmpty()) {
@@ -242,7 +248,7 @@ final class BuggyCoordinator {
         if (releases.isEmpty()) {
             return decision;
         }
-        Decision more = Coordinator.decide(decision.next(), releases, now, timeouts);
+        Decision more = Coordinator.decide(decision.next(), releases, now, timeouts, room);
         List<GroupRecord> records = new ArrayList<>(decision.records());
         records.addAll(more.records());
         List<Message> messages = new ArrayList<>(decision.messages());

@@ -77,7 +77,11 @@ public final class BuggyRules implements CoordinatorRules {
 
     @Override
     public Decision decide(
-            CoordinatorState state, List<Event> events, Moment now, GroupTimeouts timeouts) {
+            CoordinatorState state,
+            List<Event> events,
+            Moment now,
+            GroupTimeouts timeouts,
+            Room room) {
         List<Decision> steps = new ArrayList<>();
         CoordinatorState next = state;
         if (beginning && !state.table().groupIds().isEmpty()) {
@@ -85,7 +89,7 @@ public final class BuggyRules implements CoordinatorRules {
             next = buggy.begun(state);
         }
         for (Event event : withEnds(events)) {
-            Decision step = buggy.decide(next, misdated(event), now, timeouts);
+            Decision step = buggy.decide(next, misdated(event), now, timeouts, room);
             steps.add(step);
             step.messages().stream()
                     .filter(Message.End.class::isInstance)

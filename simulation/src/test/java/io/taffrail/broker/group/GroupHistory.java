@@ -39,6 +39,7 @@ final class GroupHistory {
     private static final String GROUP = "billing";
     private static final GroupTimeouts TIMEOUTS =
             new GroupTimeouts(3_000, 200, 500, Long.MAX_VALUE);
+    private static final Room ROOM = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0);
     private static final int STEP_MS = 100;
     private static final int STEPS_WITH_FAULTS = 500;
     private static final int STEPS_TO_SETTLE = 150;
@@ -426,8 +427,8 @@ final class GroupHistory {
         CoordinatorState state = coordinator.orElseThrow();
         Decision decision =
                 bug == GroupBug.NONE
-                        ? Coordinator.decide(state, events, moment(), TIMEOUTS)
-                        : buggy.decide(state, events.get(0), moment(), TIMEOUTS);
+                        ? Coordinator.decide(state, events, moment(), TIMEOUTS, ROOM)
+                        : buggy.decide(state, events.get(0), moment(), TIMEOUTS, ROOM);
         if (faults && !decision.records().isEmpty() && chance(3)) { // the log refuses the records
             events.stream()
                     .filter(event -> !(event instanceof Event.Commit))

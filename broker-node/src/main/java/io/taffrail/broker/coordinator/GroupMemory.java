@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.broker.group.CoordinatorState;
+import io.taffrail.broker.group.Decision;
+import io.taffrail.broker.group.GroupLimits;
+import io.taffrail.broker.group.Room;
+import io.taffrail.broker.group.StartQuery;
+import io.taffrail.model.LogFailure;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Account of the memory that consumer groups occupy on this broker (G18). Thread-safe. */
+public final class GroupMemory {
+    private final GroupLimits limits;
+    private final long[] requestBytesByPartition = new long[GroupTopic.PARTITIONS];
+    private long requestBytes;
+    private long storedBytes;
+    private long memberBytes;
+
+    /** Use of one share, for metrics. */
+    public record Part(String name, long bytes, long limitBytes) {}
+
+    GroupMemory(GroupLimits limits) {
+        this.limits = limits;
+    }
+
+    synchronized List<Part> parts() {
+        return List.of(
+                new Part("stored", storedBytes, limits.storedBytes()),
+                new Part("members", memberBytes, limits.memberBytes()),
+                new Part("requests", requestBytes, limits.requestBytes()));
+    }
+
+    // State of the coordinators
+
+    synchronized void add(CoordinatorState state) {
+        storedBytes += state.table().bytes();
+        memberBytes += state.memberBytes();
+    }
+
+    synchronized void remove(CoordinatorState state) {
+        storedBytes -= state.table().bytes();
+        memberBytes -= state.memberBytes();
+    }
+
+    synchronized void replace(CoordinatorState before, CoordinatorState after) {
+        remove(before);
+        add(after);
+    }
+
+    /** Sets memory aside for the positions that a query will find. */
+    Lease reserve(StartQuery query) {
+        return reserve(query.bytes(), 0);
+    }
+
+    /**
+     * Sets memory aside for a decision while it is written, because other coordinators decide
+     * meanwhile.
+     */
+    Lease reserve(CoordinatorState before, Decision decision) {
+        long stored =
+                decision.next().table().bytes()
+                        - before.table().bytes()
+                        + decision.queries().stream().mapToLong(StartQuery::bytes).sum();
+        long members = decision.next().memberBytes() - before.memberBytes();
+        return reserve(Math.max(0, stored), Math.max(0, members));
+    }
+
+    private synchronized Lease reserve(long stored, long members) {
+        storedBytes += stored;
+        memberBytes += members;
+        return new Lease(
+                () -> {
+                    storedBytes -= stored;
+                    memberBytes -= members;
+                });
+    }
+
+    /** Returns the room for a decision about a state that was added. */
+    synchronized Room roomFor(CoordinatorState state) {
+        return new Room(
+                limits, storedBytes - state.table().bytes(), memberBytes - state.memberBytes());
+    }
+
+    // Requests in progress
+
+    /**
+     * Admits a request to the coordinator of a partition, or returns empty. Half of the share is
+     * for all coordinators, and admits a request of any size until it is full. The other half is
+     * divided among them, so that a stalled one does not stop the others.
+     */
+    synchronized Optional<Lease> admit(int partition, long bytes) {
+        long half = limits.requestBytes() / 2;
+        return requestBytes < half
+                        || requestBytesByPartition[partition] + bytes
+                                <= half / GroupTopic.PARTITIONS
+                ? Optional.of(hold(partition, bytes))
+                : Optional.empty();
+    }
+
+    /** Counts a message that cannot be refused. */
+    synchronized Lease hold(int partition, long bytes) {
+        requestBytes += bytes;
+        requestBytesByPartition[partition] += bytes;
+        return new Lease(
+                () -> {
+                    requestBytes -= bytes;
+                    requestBytesByPartition[partition] -= bytes;
+                });
+    }
+
+    /** Returns the failure for a request that was not admitted. */
+    LogFailure busy() {
+        return limits.exceeded(
+                "the waiting requests of consumer groups",
+                limits.requestBytes(),
+                "try again later");
+    }
+
+    /** Runs a request if it is admitted, and counts it until it completes. */
+    <T> CompletableFuture<T> during(
+            int partition, long bytes, Supplier<CompletableFuture<T>> request) {
+        Optional<Lease> lease = admit(partition, bytes);
+        if (lease.isEmpty()) {
+            return CompletableFuture.failedFuture(StatusTranslator.toException(busy()));
+        }
+        return CompletableFuture.completedFuture(request)
+                .thenCompose(Supplier::get)
+                .whenComplete((answer, thrown) -> lease.get().end())
+                .copy(); // a caller that cancels must not skip the end
+    }
+
+    /** Memory that counts until it is returned. */
+    final class Lease {
+        private Runnable undo;
+
+        private Lease(Runnable undo) {
+            this.undo = undo;
+        }
+
+        /** Returns the memory. Later calls have no effect. */
+        void end() {
+            synchronized (GroupMemory.this) {
+                undo.run();
+                undo = () -> {};
+            }
+        }
+    }
+}

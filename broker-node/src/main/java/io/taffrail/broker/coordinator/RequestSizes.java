@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import io.taffrail.api.internal.v1.AskCoordinatorRequest;
+import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.JoinRequest;
+import io.taffrail.broker.group.Message;
+
+/** Estimates of the heap that requests about groups occupy until they are answered, in bytes. */
+final class RequestSizes {
+    private static final int REQUEST = 1_024;
+
+    /** Position, topic or group in a list, as a message and in the model. */
+    private static final int ITEM = 256;
+
+    /** Questions to a leader about one partition, with their answers. */
+    private static final int LOOKUP = 1_024;
+
+    /** Usual page of a description, whose size is not known beforehand. */
+    private static final int DESCRIPTION = 32 << 10;
+
+    private RequestSizes() {}
+
+    static long of(JoinRequest request) {
+        return REQUEST
+                + 2L * request.getSerializedSize()
+                + ofItems(
+                        request.getOpen().getTopicsCount()
+                                + request.getOpen().getOwnedCount()
+                                + request.getReleasedCount());
+    }
+
+    static long of(AskCoordinatorRequest request) {
+        long bytes =
+                REQUEST
+                        + 2L * request.getSerializedSize()
+                        + ofItems(request.getSetPositions().getPositionsCount());
+        for (GroupPosition position : request.getCommit().getPositionsList()) {
+            bytes += position.getGrant() == 0 ? ITEM + LOOKUP : ITEM;
+        }
+        return request.hasDescribe() ? bytes + DESCRIPTION : bytes;
+    }
+
+    static long of(Message message) {
+        return message instanceof Message.Changed changed
+                ? ofItems(
+                        1
+                                + changed.lost().size()
+                                + changed.revoked().size()
+                                + changed.assigned().size())
+                : REQUEST;
+    }
+
+    static long ofItems(int count) {
+        return (long) count * ITEM;
+    }
+
+    static long ofLookups(int partitions) {
+        return REQUEST + (long) partitions * LOOKUP;
+    }
+}

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+
+/**
+ * Limits for the memory of all consumer groups on one broker (G18). Each part has its own share, so
+ * that groups still get members and commits when their stored state is full.
+ *
+ * @param maxBytes sum of the shares
+ */
+public record GroupLimits(long maxBytes) {
+    /** Key of {@link #maxBytes} in the configuration. */
+    public static final String SETTING = "groups.max.bytes";
+
+    /** Returns the default for a heap of this size. */
+    public static GroupLimits forHeap(long heapBytes) {
+        return new GroupLimits(heapBytes / 8);
+    }
+
+    /** Returns the share of groups and their positions. */
+    public long storedBytes() {
+        return maxBytes / 2;
+    }
+
+    /** Returns the share of members. */
+    public long memberBytes() {
+        return maxBytes / 4;
+    }
+
+    /** Returns the share of requests and messages in progress. */
+    public long requestBytes() {
+        return maxBytes / 4;
+    }
+
+    /** Returns the failure for a client that needs more than a share has left. */
+    public LogFailure exceeded(String what, long limitBytes, String remedy) {
+        return LogFailure.of(
+                LogError.OVERLOADED,
+                "%s may take %d bytes on this broker, which is not enough: %s, or raise %s (%d)"
+                        .formatted(what, limitBytes, remedy, SETTING, maxBytes));
+    }
+}

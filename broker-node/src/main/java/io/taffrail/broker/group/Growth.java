@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import io.taffrail.model.LogFailure;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Decisions whether the state of groups may grow (G18). Each method returns the reason for a
+ * refusal, or empty. A change that needs no more memory is never refused.
+ */
+final class Growth {
+    /** Topics that an owner may always bring back to a new coordinator, which knows only some. */
+    private static final int RETURNING_BYTES = 4_096;
+
+    private Growth() {}
+
+    /** Checks more stored bytes. New groups leave a quarter of the share to the existing ones. */
+    static Optional<LogFailure> ofStored(Draft draft, String groupId, long bytes) {
+        GroupLimits limits = draft.limits();
+        boolean exists = draft.table().group(groupId).isPresent();
+        long growth = exists ? bytes : bytes + Sizes.ofGroup(groupId, List.of());
+        long limit = exists ? limits.storedBytes() : limits.storedBytes() / 4 * 3;
+        return growth <= 0 || draft.storedBytesOfBroker() + growth <= limit
+                ? Optional.empty()
+                : Optional.of(
+                        limits.exceeded(
+                                "consumer groups and their positions",
+                                limit,
+                                "delete unused groups"));
+    }
+
+    /** Checks positions without metadata for these partitions, some of which may have one. */
+    static Optional<LogFailure> ofPositions(
+            Draft draft, String groupId, Collection<PartitionId> partitions) {
+        long missing =
+                partitions.stream()
+                        .filter(each -> draft.table().claim(groupId, each).isEmpty())
+                        .count();
+        return ofStored(draft, groupId, missing * Sizes.CLAIM);
+    }
+
+    /** Checks a member that joins or returns, and the first positions of its group. */
+    static Optional<LogFailure> ofJoin(Draft draft, Event.Opened event) {
+        return ofMember(draft, event).or(() -> ofFirstPositions(draft, event));
+    }
+
+    /** Checks a member. One group leaves half of the share to the others. */
+    private static Optional<LogFailure> ofMember(Draft draft, Event.Opened event) {
+        Roster roster = draft.roster(event.groupId());
+        Optional<Terms> before = roster.member(event.memberId()).map(Member::terms);
+        long growth = Sizes.ofMember(event.terms()) - before.map(Sizes::ofMember).orElse(0L);
+        if (growth <= (before.filter(Terms::isUnknown).isPresent() ? RETURNING_BYTES : 0)) {
+            return Optional.empty();
+        }
+        GroupLimits limits = draft.limits();
+        String remedy = "use fewer members or topics";
+        if (roster.bytes() + growth > limits.memberBytes() / 2) {
+            return Optional.of(
+                    limits.exceeded("the members of one group", limits.memberBytes() / 2, remedy));
+        }
+        return draft.memberBytesOfBroker() + growth <= limits.memberBytes()
+                ? Optional.empty()
+                : Optional.of(
+                        limits.exceeded("the members of all groups", limits.memberBytes(), remedy));
+    }
+
+    private static Optional<LogFailure> ofFirstPositions(Draft draft, Event.Opened event) {
+        String groupId = event.groupId();
+        if (!draft.table().claims(groupId).isEmpty()
+                || !draft.roster(groupId).seeking().isEmpty()) {
+            return Optional.empty();
+        }
+        long partitions =
+                event.terms().topics().stream()
+                        .flatMap(name -> draft.metadata().topic(name).stream())
+                        .mapToLong(topic -> topic.partitions().size())
+                        .sum();
+        return ofStored(draft, groupId, partitions * Sizes.CLAIM);
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import java.util.Collection;
+import java.util.List;
+
+/** Estimates of the heap that the state of groups occupies, in bytes (G18). */
+final class Sizes {
+    /** Claim with short metadata, and its entries in revocations and in the review of positions. */
+    static final int CLAIM = 576;
+
+    /** Metadata that {@link #CLAIM} includes, so that it fits even if the memory is full. */
+    private static final int FREE_METADATA = 64;
+
+    private static final int GROUP = 320;
+
+    /** Member with its roster, its seat, and the longest ids. */
+    private static final int MEMBER = 1_536;
+
+    /** Name of a topic without its characters, with its entries in sets. */
+    private static final int TOPIC = 128;
+
+    private Sizes() {}
+
+    static long ofGroup(String groupId, List<String> knownTopics) {
+        return GROUP + ofText(groupId) + ofTopics(knownTopics);
+    }
+
+    static long ofClaim(String metadata) {
+        return CLAIM + Math.max(0, ofText(metadata) - FREE_METADATA);
+    }
+
+    static long ofMember(Terms terms) {
+        return MEMBER + ofTopics(terms.topics());
+    }
+
+    static long ofTopics(Collection<String> names) {
+        return names.stream().mapToLong(name -> (long) TOPIC + name.length()).sum();
+    }
+
+    /** Returns the size of the characters. Java stores one byte for each if all are in Latin-1. */
+    private static long ofText(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) > 0xFF) {
+                return 2L * text.length();
+            }
+        }
+        return text.length();
+    }
+}
