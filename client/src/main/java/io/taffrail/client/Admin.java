@@ -255,8 +255,8 @@ public interface Admin {
 
     /**
      * Sets the committed positions of a consumer group, forwards or backwards. Running members
-     * continue at the new positions. A failure in one partition does not affect the others. Fails
-     * with UNKNOWN_GROUP.
+     * continue at the new positions. A failure in one partition does not affect the others. A reset
+     * that names a topic creates an unknown group; other resets fail with UNKNOWN_GROUP.
      */
     default CompletableFuture<List<ResetPosition>> resetGroup(GroupReset reset) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());

@@ -87,24 +87,30 @@ final class GroupCalls {
         return describe(
                 DescribeGroupRequest.newBuilder().setGroupId(groupId).build(),
                 new ArrayList<>(),
+                new ArrayList<>(),
                 new ArrayList<>());
     }
 
     private CompletableFuture<GroupDescription> describe(
-            DescribeGroupRequest page, List<GroupMember> members, List<GroupProgress> partitions) {
+            DescribeGroupRequest page,
+            List<GroupMember> members,
+            List<GroupProgress> partitions,
+            List<String> missingTopics) {
         return UnaryCall.read(
                         connection,
                         GroupServiceGrpc.getDescribeGroupMethod(),
                         page,
                         "cannot describe consumer group '" + page.getGroupId() + "'")
-                .thenCompose(answer -> next(page, answer, members, partitions));
+                .thenCompose(answer -> next(page, answer, members, partitions, missingTopics));
     }
 
     private CompletableFuture<GroupDescription> next(
             DescribeGroupRequest page,
             DescribeGroupResponse answer,
             List<GroupMember> members,
-            List<GroupProgress> partitions) {
+            List<GroupProgress> partitions,
+            List<String> missingTopics) {
+        missingTopics.addAll(answer.getMissingTopicsList());
         answer.getMembersList()
                 .forEach(
                         member ->
@@ -117,11 +123,13 @@ final class GroupCalls {
         answer.getPartitionsList().forEach(partition -> partitions.add(progress(partition)));
         return answer.getNextPageToken().isEmpty()
                 ? CompletableFuture.completedFuture(
-                        new GroupDescription(summary(answer.getGroup()), members, partitions))
+                        new GroupDescription(
+                                summary(answer.getGroup()), members, partitions, missingTopics))
                 : describe(
                         page.toBuilder().setPageToken(answer.getNextPageToken()).build(),
                         members,
-                        partitions);
+                        partitions,
+                        missingTopics);
     }
 
     private static GroupProgress progress(GroupPartition partition) {
