@@ -219,6 +219,8 @@ class GroupProgressTest {
 
     @Test
     void commitsThroughAnotherBrokerIfItsOwnIsCutOff() {
+        groups.sessionTimeoutMs = 600_000; // else the lack of heartbeats makes it change brokers
+
         GroupConsumer member = member(MANUAL, 10);
         member.poll(LONG);
         cluster.broker(0).misdeeds().reachesNoCoordinator = true;
