@@ -98,6 +98,11 @@ public enum LogError {
     INVALID_CONFIG(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false, "limit"),
     /** The topic or partition does not exist. */
     UNKNOWN_TOPIC(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
+    /**
+     * The node belongs to another cluster than the header {@code taffrail-cluster-id} names. Use
+     * another address.
+     */
+    WRONG_CLUSTER(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "cluster_id"),
     /** A topic with this name exists already. */
     TOPIC_EXISTS(ALREADY_EXISTS, NOT_WRITTEN, false),
     /**

@@ -227,7 +227,8 @@ public final class Node implements AutoCloseable {
         ApiServices services =
                 new ApiServices(
                         broker.map(Broker::services).orElse(List.of()),
-                        controller.map(ControllerNode::services).orElse(List.of()));
+                        controller.map(ControllerNode::services).orElse(List.of()),
+                        directory::clusterId);
         return ApiServer.start(
                 listen,
                 config.limits().api().withMaxConnections(connections),

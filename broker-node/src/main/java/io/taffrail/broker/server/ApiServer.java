@@ -56,6 +56,7 @@ public final class ApiServer implements AutoCloseable {
 
     private final ApiLimits limits;
     private final Optional<ApiSecurity> security;
+    private final ClusterIdCheck clusterIdCheck;
     private final ConnectionLimit connections;
     private final ConnectionLifetimes lifetimes;
     private final Redirects redirects = new Redirects(Clock.SYSTEM);
@@ -73,6 +74,7 @@ public final class ApiServer implements AutoCloseable {
             Optional<ApiSecurity> security) {
         this.limits = limits;
         this.security = security;
+        this.clusterIdCheck = new ClusterIdCheck(services.clusterId());
         this.connections =
                 new ConnectionLimit(limits.maxConnections(), limits.maxConnectionsPerAddress());
         this.lifetimes =
@@ -129,7 +131,9 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    private ServerServiceDefinition guarded(ServerServiceDefinition service) {
+    private ServerServiceDefinition guarded(ServerServiceDefinition handlers) {
+        // Behind the gate, so that only callers with an identity learn the cluster id.
+        ServerServiceDefinition service = ServerInterceptors.intercept(handlers, clusterIdCheck);
         return MalformedRequests.refusedBefore(
                 security.map(gate -> ServerInterceptors.intercept(service, gate)).orElse(service),
                 limits.maxRequestBytes());

@@ -4,6 +4,8 @@ package io.taffrail.broker.server;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Services of a server.
@@ -12,8 +14,13 @@ import java.util.List;
  *     with their {@link io.taffrail.broker.connection.StreamLifetime}
  * @param internal services for the other nodes of the cluster; the server ends their calls when it
  *     stops
+ * @param clusterId id of the cluster that they serve, empty until the node has joined one. Must not
+ *     block.
  */
-public record ApiServices(List<ServerServiceDefinition> api, List<BindableService> internal) {
+public record ApiServices(
+        List<ServerServiceDefinition> api,
+        List<BindableService> internal,
+        Supplier<Optional<String>> clusterId) {
     public ApiServices {
         api = List.copyOf(api);
         internal = List.copyOf(internal);

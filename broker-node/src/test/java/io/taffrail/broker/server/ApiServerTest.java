@@ -172,7 +172,7 @@ class ApiServerTest {
         ApiServer.start(
                         address,
                         ApiLimits.DEFAULTS,
-                        new ApiServices(List.of(), List.of()),
+                        new ApiServices(List.of(), List.of(), Optional::empty),
                         CallObserver.NONE,
                         PooledByteBufAllocator.DEFAULT,
                         Optional.empty())

@@ -81,7 +81,8 @@ public final class ApiFixture implements AutoCloseable {
                         limits,
                         new ApiServices(
                                 List.of(logService(), admin.service(), progress.service()),
-                                internal),
+                                internal,
+                                Optional::empty),
                         (method, code, nanos) ->
                                 endedCalls.add(method.getFullMethodName() + " " + code),
                         PooledByteBufAllocator.DEFAULT,

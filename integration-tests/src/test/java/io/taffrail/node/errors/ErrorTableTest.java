@@ -24,6 +24,7 @@ class ErrorTableTest {
                     TwoNodesErrorsIT.class,
                     RestartedNodeErrorsIT.class,
                     LonelyBrokerErrorsIT.class,
+                    WrongClusterIT.class,
                     IdentityTests.class,
                     PermissionTests.class,
                     QuotaTests.class);
