@@ -5,6 +5,9 @@ import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Settings of a client's connection to its cluster. Immutable.
@@ -19,6 +22,8 @@ import java.util.List;
  * @param keepAlive time without traffic after which a connection is tested with a ping; at least 10
  *     s, because brokers allow no more frequent pings; default 20 s
  * @param credentials files for a secured cluster; default none
+ * @param clusterId id of the cluster, a UUID; default: that of the first broker that answers. The
+ *     client treats brokers of other clusters as unreachable (WRONG_CLUSTER).
  */
 public record ClientSettings(
         List<HostPort> bootstrap,
@@ -26,7 +31,10 @@ public record ClientSettings(
         Duration connectTimeout,
         Duration requestTimeout,
         Duration keepAlive,
-        Credentials credentials) {
+        Credentials credentials,
+        Optional<String> clusterId) {
+    private static final Pattern UUID =
+            Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
     private static final Duration LEAST_KEEP_ALIVE = Duration.ofSeconds(10);
 
     public ClientSettings {
@@ -35,6 +43,11 @@ public record ClientSettings(
             throw new IllegalArgumentException(
                     "bootstrap is empty, but must have at least one broker");
         }
+        if (clusterId.isPresent() && !UUID.matcher(clusterId.get()).matches()) {
+            throw new IllegalArgumentException(
+                    "clusterId is '" + clusterId.get() + "', but must be a UUID");
+        }
+        clusterId = clusterId.map(id -> id.toLowerCase(Locale.ROOT));
         Positive.check("connectTimeout", connectTimeout);
         Positive.check("requestTimeout", requestTimeout);
         if (keepAlive.compareTo(LEAST_KEEP_ALIVE) < 0) {
@@ -45,6 +58,24 @@ public record ClientSettings(
                             + LEAST_KEEP_ALIVE.toSeconds()
                             + " s and above");
         }
+    }
+
+    /** Creates settings without a cluster id. */
+    public ClientSettings(
+            List<HostPort> bootstrap,
+            String clientId,
+            Duration connectTimeout,
+            Duration requestTimeout,
+            Duration keepAlive,
+            Credentials credentials) {
+        this(
+                bootstrap,
+                clientId,
+                connectTimeout,
+                requestTimeout,
+                keepAlive,
+                credentials,
+                Optional.empty());
     }
 
     /** Creates settings without credentials. */
@@ -74,26 +105,43 @@ public record ClientSettings(
 
     public ClientSettings withClientId(String value) {
         return new ClientSettings(
-                bootstrap, value, connectTimeout, requestTimeout, keepAlive, credentials);
+                bootstrap,
+                value,
+                connectTimeout,
+                requestTimeout,
+                keepAlive,
+                credentials,
+                clusterId);
     }
 
     public ClientSettings withConnectTimeout(Duration value) {
         return new ClientSettings(
-                bootstrap, clientId, value, requestTimeout, keepAlive, credentials);
+                bootstrap, clientId, value, requestTimeout, keepAlive, credentials, clusterId);
     }
 
     public ClientSettings withRequestTimeout(Duration value) {
         return new ClientSettings(
-                bootstrap, clientId, connectTimeout, value, keepAlive, credentials);
+                bootstrap, clientId, connectTimeout, value, keepAlive, credentials, clusterId);
     }
 
     public ClientSettings withKeepAlive(Duration value) {
         return new ClientSettings(
-                bootstrap, clientId, connectTimeout, requestTimeout, value, credentials);
+                bootstrap, clientId, connectTimeout, requestTimeout, value, credentials, clusterId);
     }
 
     public ClientSettings withCredentials(Credentials value) {
         return new ClientSettings(
-                bootstrap, clientId, connectTimeout, requestTimeout, keepAlive, value);
+                bootstrap, clientId, connectTimeout, requestTimeout, keepAlive, value, clusterId);
+    }
+
+    public ClientSettings withClusterId(String value) {
+        return new ClientSettings(
+                bootstrap,
+                clientId,
+                connectTimeout,
+                requestTimeout,
+                keepAlive,
+                credentials,
+                Optional.of(value));
     }
 }

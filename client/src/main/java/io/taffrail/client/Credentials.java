@@ -11,7 +11,9 @@ import java.util.Optional;
  * @param tlsCa PEM file with the CAs of the brokers; empty means those that Java trusts
  * @param tlsCert PEM file with the client's certificate
  * @param tlsKey PEM file with the key of that certificate
- * @param tokenFile file with a bearer token, which counts before the certificate
+ * @param tokenFile file with a bearer token, which counts before the certificate. If it has
+ *     expired, operations wait for its renewal until their own time limit. A poll throws after
+ *     {@link ClientSettings#requestTimeout}, and works again after the renewal.
  */
 public record Credentials(
         Optional<Path> tlsCa,

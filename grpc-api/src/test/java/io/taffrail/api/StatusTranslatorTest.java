@@ -70,7 +70,7 @@ class StatusTranslatorTest {
 
     @Test
     void theTableAboveIsWhole() {
-        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(34);
+        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(35);
     }
 
     @EveryReason

@@ -43,7 +43,9 @@ public final class BrokerChannels implements AutoCloseable {
 
     private final ClientSettings settings;
     private final Clock clock;
+    private final ClusterPin pin;
     private final Optional<CredentialFiles> credentials;
+    private final Optional<TokenExpiry> expiry;
     private final Map<Key, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<HostPort, Outage> outages = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> heardNanos = new ConcurrentHashMap<>();
@@ -54,6 +56,11 @@ public final class BrokerChannels implements AutoCloseable {
         this.settings = settings;
         this.clock = clock;
         this.credentials = CredentialFiles.load(settings.credentials());
+        this.pin = new ClusterPin(settings.clusterId());
+        this.expiry =
+                settings.credentials()
+                        .tokenFile()
+                        .map(file -> new TokenExpiry(settings.requestTimeout(), clock));
     }
 
     /**
@@ -77,6 +84,8 @@ public final class BrokerChannels implements AutoCloseable {
     private ManagedChannel open(HostPort address) {
         return SocketOptions.channel(address, credentials.map(CredentialFiles::tls))
                 .intercept(credentials.stream().toArray(ClientInterceptor[]::new))
+                .intercept(expiry.stream().toArray(ClientInterceptor[]::new))
+                .intercept(new ClusterGuard(pin)) // runs first, so its queries have credentials
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .directExecutor()
                 .disableRetry() // gRPC must not resend writes unnoticed by the producer (P14)

@@ -329,7 +329,7 @@ public final class ClusterMetadata {
         Optional<TaffrailException> unreachable = reachability.failed(failure);
         if (unreachable.isPresent()) {
             failAwaited(unreachable.get());
-        } else if (!failure.passes()) {
+        } else if (!failure.passes() || failure.isTokenOverdue()) {
             failAwaited(failure.toException("cannot watch topics"));
         }
         schedule(

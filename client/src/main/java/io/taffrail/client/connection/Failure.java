@@ -29,14 +29,31 @@ import javax.net.ssl.SSLHandshakeException;
  * @param code gRPC status code
  * @param message text for people
  * @param address broker that was asked
- * @param neverSent whether there was no connection, so that the request had no effect
+ * @param neverSent whether there was no connection, or none to the client's cluster, so that the
+ *     request had no effect
+ * @param token whether the expiry of the client's token caused the failure
  */
 public record Failure(
         Optional<LogFailure> answer,
         Status.Code code,
         String message,
         HostPort address,
-        boolean neverSent) {
+        boolean neverSent,
+        Token token) {
+    /** States of the token in the client's file. */
+    public enum Token {
+        NOT_EXPIRED,
+        /** The broker refused the call before it had any effect. A renewal helps. */
+        EXPIRED,
+        /**
+         * Expired for longer than the request timeout. Operations without a time limit report it.
+         */
+        OVERDUE
+    }
+
+    /** Delay between attempts with an expired token, because brokers log each one. */
+    private static final Duration TOKEN_DELAY = Duration.ofMillis(500);
+
     /** Netty's message about a server that answers in another protocol. */
     private static final String NO_HTTP2 = "First received frame was not SETTINGS";
 
@@ -48,6 +65,15 @@ public record Failure(
 
     /** Message about a stream that the broker ended normally. */
     private static final String ENDED = "the broker ended the stream";
+
+    private Failure(
+            Optional<LogFailure> answer,
+            Status.Code code,
+            String message,
+            HostPort address,
+            boolean neverSent) {
+        this(answer, code, message, address, neverSent, Token.NOT_EXPIRED);
+    }
 
     /** Returns the failure for the status that closed a call. */
     public static Failure of(Status status, Metadata trailers, HostPort address) {
@@ -66,12 +92,16 @@ public record Failure(
             return new Failure(
                     Optional.empty(), Status.Code.UNAVAILABLE, notGrpc.get(), address, true);
         }
+        Optional<LogFailure> answer = StatusTranslator.fromTrailers(status, known);
+        boolean isForeign =
+                answer.filter(each -> each.error() == LogError.WRONG_CLUSTER).isPresent();
         return new Failure(
-                StatusTranslator.fromTrailers(status, known),
+                answer,
                 status.getCode(),
                 text(status),
                 address,
-                couldNotConnect(status.getCause()));
+                isForeign || couldNotConnect(status.getCause()),
+                TokenExpiry.in(status));
     }
 
     /** Returns the failure for an exception that a call threw. */
@@ -141,6 +171,7 @@ public record Failure(
     private static boolean couldNotConnect(Throwable cause) {
         for (Throwable at = cause; at != null; at = at.getCause()) {
             if (at instanceof ConnectException
+                    || at instanceof ClusterGuard.NotSent
                     || at instanceof UnknownHostException
                     || at instanceof NoRouteToHostException
                     || isNetworkUnreachable(at)) {
@@ -199,9 +230,24 @@ public record Failure(
         return answer.isEmpty() && message.equals(ENDED);
     }
 
-    /** Returns whether the broker could not be reached, or the connection broke. */
+    /**
+     * Returns whether the broker could not be reached, the connection broke, or it leads to another
+     * cluster.
+     */
     public boolean isOfConnection() {
-        return answer.isEmpty() && code == Status.Code.UNAVAILABLE;
+        return (answer.isEmpty() && code == Status.Code.UNAVAILABLE) || is(LogError.WRONG_CLUSTER);
+    }
+
+    /**
+     * Returns whether the request certainly had no effect, so that even a change can be repeated.
+     */
+    public boolean hadNoEffect() {
+        return neverSent || token != Token.NOT_EXPIRED;
+    }
+
+    /** Returns whether the application must learn of an expired token although retries go on. */
+    public boolean isTokenOverdue() {
+        return token == Token.OVERDUE;
     }
 
     /** Returns whether the same request may succeed later. */
@@ -209,6 +255,8 @@ public record Failure(
         if (answer.isPresent()) {
             LogError error = answer.get().error();
             return error.retriable()
+                    || token != Token.NOT_EXPIRED
+                    || error == LogError.WRONG_CLUSTER
                     || error == LogError.NOT_COMMITTED_IN_TIME
                     || error == LogError.STALE_EPOCH;
         }
@@ -225,8 +273,11 @@ public record Failure(
                         && answer.orElseThrow().metadata().containsKey("leader_address"));
     }
 
-    /** Returns the minimum delay before the next attempt that the cluster asked for. */
+    /** Returns the minimum delay before the next attempt. */
     public Duration wishedDelay() {
+        if (token != Token.NOT_EXPIRED) {
+            return TOKEN_DELAY;
+        }
         boolean hasLimits =
                 reason().map(LogError::code)
                         .filter(c -> c == LogError.CanonicalCode.RESOURCE_EXHAUSTED)

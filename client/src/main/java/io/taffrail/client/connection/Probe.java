@@ -58,7 +58,9 @@ final class Probe implements StreamObserver<ListTopicsResponse> {
     @Override
     public void onError(Throwable failure) {
         Status.Code code = Status.fromThrowable(failure).getCode();
-        if (code == Status.Code.DEADLINE_EXCEEDED || code == Status.Code.UNAVAILABLE) {
+        if (code == Status.Code.DEADLINE_EXCEEDED
+                || code == Status.Code.UNAVAILABLE
+                || Failure.of(failure, address).isOfConnection()) {
             onSilence.run();
         } else {
             channels.answered(address);

@@ -5,6 +5,7 @@ import io.taffrail.client.ClientSettings;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.LogFailure;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,7 +41,7 @@ final class Reachability {
      * ClientSettings#connectTimeout}, returns the exception to fail with instead of retrying.
      */
     synchronized Optional<TaffrailException> failed(Failure failure) {
-        if (failure.answer().isPresent()) {
+        if (failure.answer().isPresent() && !failure.isOfConnection()) {
             reached(failure.address()); // a refusal is an answer too
         }
         if (!failure.isOfConnection()) {
@@ -71,9 +72,9 @@ final class Reachability {
                         : failure.message();
         return new TaffrailException(
                 "cannot reach any of " + addresses + ": " + why,
-                null,
+                failure.reason().orElse(null),
                 failure.code().name(),
-                Map.of(),
+                failure.answer().map(LogFailure::metadata).orElse(Map.of()),
                 true,
                 null);
     }

@@ -131,7 +131,7 @@ public final class UnaryCall<Q, A> {
         if (failure.answer().isPresent()) {
             refusal = Optional.of(failure);
         }
-        boolean again = failure.neverSent() || (repeatable && failure.passes());
+        boolean again = failure.passes() && (repeatable || failure.hadNoEffect());
         if (!again) {
             fail(failure.toException(what));
             return;

@@ -119,7 +119,7 @@ final class WatchedCluster implements ClusterWatch {
         var unreachable = connection.failed(failure);
         if (unreachable.isPresent()) {
             fail(unreachable.get());
-        } else if (failure.passes()) {
+        } else if (failure.passes() && !failure.isTokenOverdue()) {
             connection.later(backoff.after(failure), this::begin);
         } else {
             fail(failure.toException("cannot watch the cluster"));

@@ -66,6 +66,7 @@ final class FetchSession implements FetchStream.Listener {
     private final Map<HostPort, FetchStream> streams = new HashMap<>();
     private final Runnable onNews = this::lookForNewLeaders;
     private final Traffic lane;
+    private PartitionReader overdue; // whose expired token poll must report; null if none
     private boolean woken;
     private boolean closed;
 
@@ -335,6 +336,9 @@ final class FetchSession implements FetchStream.Listener {
         if (failure.passes()) {
             reader.attemptFailed(failure.toException("cannot read " + reader.partition()));
             reopenLater(reader, reader.backoff().after(failure));
+            if (failure.isTokenOverdue()) {
+                overdue = reader;
+            }
         } else if (elsewhere.isPresent()) {
             LOG.warn(
                     "{}; continuing at {}",
@@ -411,6 +415,12 @@ final class FetchSession implements FetchStream.Listener {
      */
     synchronized void throwFailure() {
         requireOpen();
+        Optional<TaffrailException> expired =
+                Optional.ofNullable(overdue).flatMap(PartitionReader::lastFailure);
+        overdue = null;
+        if (expired.isPresent()) {
+            throw expired.get();
+        }
         for (PartitionReader reader : readers.values()) {
             if (reader.failure().isPresent() && !reader.isPaused()) {
                 TaffrailException failure = reader.failure().get();
@@ -470,7 +480,7 @@ final class FetchSession implements FetchStream.Listener {
         Predicate<PartitionReader> wantsPoll =
                 reader ->
                         reader.hasRecords() || (reader.failure().isPresent() && !reader.isPaused());
-        while (readers.values().stream().noneMatch(wantsPoll)) {
+        while (overdue == null && readers.values().stream().noneMatch(wantsPoll)) {
             long leftMs =
                     TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime() + 999_999);
             if (woken || closed || isFinished() || leftMs <= 0) {

@@ -223,6 +223,8 @@ final class GroupMembership {
                     why.toException(
                             "cannot join group %s as member '%s'; stop the other process, or choose another id"
                                     .formatted(terms.getGroupId(), memberId)));
+        } else if (why.isTokenOverdue()) {
+            fail(lastAttempt);
         } else if (!why.passes()) {
             fail(lastAttempt);
             return;

@@ -200,7 +200,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         } catch (TaffrailException e) {
             if (e.is(LogError.UNKNOWN_TOPIC)) {
                 pauseUnknownTopics();
-            } else if (!e.retriable()) {
+            } else if (!e.retriable() || e.is(LogError.BAD_CREDENTIALS)) {
                 throw e;
             }
             return List.of();

@@ -196,10 +196,26 @@ public final class StreamingProducer implements Producer {
         return connection.metadata().known(name).orElseGet(() -> awaitTopic(name));
     }
 
+    /** Waits for a topic's metadata, and meanwhile for the renewal of an expired token. */
     private TopicInfo awaitTopic(String name) {
+        long deadlineNanos = clock.nanoTime() + settings.maxBlock().toNanos();
+        Optional<TaffrailException> expired = Optional.empty();
+        while (true) {
+            try {
+                return awaitTopic(name, deadlineNanos - clock.nanoTime());
+            } catch (TaffrailException e) {
+                if (!e.is(LogError.BAD_CREDENTIALS) || !e.retriable()) {
+                    throw e.getCause() instanceof TimeoutException ? expired.orElse(e) : e;
+                }
+                expired = Optional.of(e);
+            }
+        }
+    }
+
+    private TopicInfo awaitTopic(String name, long nanos) {
         CompletableFuture<TopicInfo> found = connection.metadata().topic(name);
         try {
-            return found.get(settings.maxBlock().toNanos(), TimeUnit.NANOSECONDS);
+            return found.get(nanos, TimeUnit.NANOSECONDS);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof TaffrailException refused) {
                 throw refused;

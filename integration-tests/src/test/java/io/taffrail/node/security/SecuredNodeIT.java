@@ -62,6 +62,13 @@ class SecuredNodeIT {
     }
 
     @Nested
+    class LateTokens extends LateTokenTests {
+        LateTokens() {
+            super(SecuredNodeIT.node);
+        }
+    }
+
+    @Nested
     class Permissions extends PermissionTests {
         Permissions() {
             super(SecuredNodeIT.node);

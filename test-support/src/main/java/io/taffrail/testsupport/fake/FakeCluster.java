@@ -18,13 +18,13 @@ import java.util.stream.Collectors;
 public final class FakeCluster implements AutoCloseable {
     public static final String CLUSTER_ID = "3a7e0d52-6a34-4f0e-9a5c-6f4d7b8f2a11";
 
-    private final String clusterId;
     private final BindableService admin;
     private final FakeGroups groups = new FakeGroups(this);
     private final Map<String, FakeTopic> topics = new TreeMap<>();
     private final Map<Integer, FakeBroker> brokers = new TreeMap<>();
     private long lastProducerId;
     private long version;
+    private volatile String clusterId = CLUSTER_ID;
 
     /** Starts brokers whose AdminService implements no method. */
     public FakeCluster(int brokerCount) {
@@ -37,16 +37,16 @@ public final class FakeCluster implements AutoCloseable {
      * @param admin AdminService of every broker
      */
     public FakeCluster(int brokerCount, BindableService admin) {
-        this(CLUSTER_ID, brokerCount, admin);
-    }
 
-    /** Starts brokers of a cluster with another id than {@link #CLUSTER_ID}. */
-    public FakeCluster(String clusterId, int brokerCount, BindableService admin) {
-        this.clusterId = clusterId;
         this.admin = admin;
         for (int id = 0; id < brokerCount; id++) {
             brokers.put(id, new FakeBroker(id, this));
         }
+    }
+
+    /** Makes this another cluster for clients. */
+    public void changeId(String id) {
+        clusterId = id;
     }
 
     String id() {

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.connection;
+
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.taffrail.model.Clock;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/**
+ * Interceptor that marks the refusals of an expired token. Its file may be renewed at any moment,
+ * so callers retry them. Thread-safe.
+ */
+final class TokenExpiry implements ClientInterceptor {
+    /** Messages of brokers, which have one reason for all bad credentials. */
+    private static final Pattern EXPIRED = Pattern.compile("token expired|Expired JWT");
+
+    /** Cause in the status of such a refusal. */
+    private static final class Mark extends Exception {
+        private static final long serialVersionUID = 1;
+        private final Failure.Token token;
+
+        Mark(Failure.Token token) {
+            this.token = token;
+        }
+    }
+
+    private final Duration patience;
+    private final Clock clock;
+    private OptionalLong refusedSinceNanos = OptionalLong.empty();
+
+    /** Creates an interceptor for which a renewal is overdue after {@code patience}. */
+    TokenExpiry(Duration patience, Clock clock) {
+        this.patience = patience;
+        this.clock = clock;
+    }
+
+    /** Returns what the status of a call says about the token. */
+    static Failure.Token in(Status status) {
+        for (Throwable at = status.getCause(); at != null; at = at.getCause()) {
+            if (at instanceof Mark mark) {
+                return mark.token;
+            }
+        }
+        return Failure.Token.NOT_EXPIRED;
+    }
+
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+            MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
+            @Override
+            public void start(ClientCall.Listener<R> listener, Metadata headers) {
+                super.start(marking(listener), headers);
+            }
+        };
+    }
+
+    private <R> ClientCall.Listener<R> marking(ClientCall.Listener<R> listener) {
+        return new SimpleForwardingClientCallListener<>(listener) {
+            @Override
+            public void onHeaders(Metadata headers) {
+                accepted();
+                super.onHeaders(headers);
+            }
+
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                boolean isExpired =
+                        status.getCode() == Status.Code.UNAUTHENTICATED
+                                && EXPIRED.matcher(String.valueOf(status.getDescription())).find();
+                super.onClose(isExpired ? status.withCause(new Mark(refused())) : status, trailers);
+            }
+        };
+    }
+
+    private synchronized void accepted() {
+        refusedSinceNanos = OptionalLong.empty();
+    }
+
+    private synchronized Failure.Token refused() {
+        long nowNanos = clock.nanoTime();
+        long sinceNanos = refusedSinceNanos.orElse(nowNanos);
+        refusedSinceNanos = OptionalLong.of(sinceNanos);
+        return nowNanos - sinceNanos < patience.toNanos()
+                ? Failure.Token.EXPIRED
+                : Failure.Token.OVERDUE;
+    }
+}
