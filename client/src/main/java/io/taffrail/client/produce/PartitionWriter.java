@@ -332,7 +332,9 @@ final class PartitionWriter {
         } else if (failure.is(LogError.BATCH_TOO_LARGE)) {
             pipeline.refuseSizeOfOldest(failure);
         } else if (failure.passes()) {
-            backOff(backoff.after(failure));
+            // The metadata may have named the next leader before this answer arrived.
+            Duration delay = backoff.after(failure);
+            backOff(hasNewerLeader() ? Duration.ZERO : delay);
         } else if (isOfOneBatch(failure)) {
             pipeline.failOldest(failure.toException("cannot append to " + partition));
         } else {
