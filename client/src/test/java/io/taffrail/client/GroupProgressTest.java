@@ -219,13 +219,14 @@ class GroupProgressTest {
 
     @Test
     void commitsThroughAnotherBrokerIfItsOwnIsCutOff() {
-        groups.sessionTimeoutMs = 600_000; // else the lack of heartbeats makes it change brokers
 
         GroupConsumer member = member(MANUAL, 10);
         member.poll(LONG);
         cluster.broker(0).misdeeds().reachesNoCoordinator = true;
 
         member.commit();
+
+        assertThat(cluster.broker(0).misdeeds().refusedGroupCalls).hasValueLessThan(3);
 
         assertThat(groups.committed("t", 0)).isEqualTo(10);
     }

@@ -18,6 +18,7 @@ record CutFromCoordinator(Misdeeds misdeeds) implements ServerInterceptor {
         if (!misdeeds.reachesNoCoordinator) {
             return next.startCall(call, headers);
         }
+        misdeeds.refusedGroupCalls.incrementAndGet();
         StatusRuntimeException refusal =
                 StatusTranslator.toException(
                         LogFailure.of(

@@ -42,6 +42,9 @@ public final class Misdeeds {
      */
     public volatile boolean reachesNoCoordinator;
 
+    /** Number of calls that were refused for that reason so far. */
+    public final AtomicInteger refusedGroupCalls = new AtomicInteger();
+
     Misdeeds() {}
 
     /** Counts one fault down. Returns whether it must happen. */
