@@ -65,6 +65,11 @@ final class LeaderQueries {
             return new Question(partition, LATEST);
         }
 
+        /** Asks for the first record with this time or a later one. */
+        static Question since(PartitionId partition, long timeMs) {
+            return new Question(partition, OffsetQuery.newBuilder().setTimestampMs(timeMs).build());
+        }
+
         /** Asks for the first record at an offset or after it. The leader reads its disk. */
         static Question record(PartitionId partition, long offset) {
             return new Question(partition, OffsetQuery.newBuilder().setOffset(offset).build());

@@ -52,6 +52,31 @@ final class LogViews {
         return ask(lookups).thenCompose(this::confirm);
     }
 
+    /**
+     * Completes with the position of the first record after a time, if that record is of this epoch
+     * or an older one, and if the leader answers. Never fails.
+     */
+    CompletableFuture<Optional<LogPosition>> firstAfter(
+            PartitionId partition, long timeMs, int epoch) {
+        Question since = Question.since(partition, timeMs + 1);
+        return leaders.ask(List.of(since))
+                .thenCompose(results -> unlessNewer(partition, results.get(since), epoch));
+    }
+
+    private CompletableFuture<Optional<LogPosition>> unlessNewer(
+            PartitionId partition, OffsetResult record, int epoch) {
+        if (!record.hasPosition()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        Lookup lookup = new Lookup(partition, GroupTranslator.toModel(record.getPosition()), true);
+        return ask(List.of(lookup))
+                .thenApply(
+                        views ->
+                                Optional.ofNullable(views.get(lookup))
+                                        .filter(view -> view.maxEpoch() <= epoch)
+                                        .map(view -> lookup.position()));
+    }
+
     private CompletableFuture<Map<Lookup, LogView>> confirm(Map<Lookup, LogView> views) {
         List<Lookup> doubted =
                 views.keySet().stream()

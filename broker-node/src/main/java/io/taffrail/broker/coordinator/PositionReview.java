@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -70,7 +71,8 @@ final class PositionReview {
     }
 
     /** Position in a round. Those of a sweep have no change. */
-    private record Item(Key key, Lookup lookup, Optional<Change> change) {}
+    private record Item(
+            Key key, Lookup lookup, OptionalLong commitTimeMs, Optional<Change> change) {}
 
     PositionReview(
             CoordinatorState first,
@@ -183,17 +185,23 @@ final class PositionReview {
 
     private static Optional<Item> item(GroupTable table, Key key, Optional<Change> change) {
         boolean withEpochs = change.filter(Change::sameEpoch).isEmpty();
-        return position(table, key)
-                .map(position -> new Lookup(key.partition(), position, withEpochs))
-                .filter(lookup -> !lookup.isNeedless())
-                .map(lookup -> new Item(key, lookup, change));
+        return table.claim(key.groupId(), key.partition())
+                .filter(Claim::hasPosition)
+                .map(
+                        claim ->
+                                new Item(
+                                        key,
+                                        new Lookup(key.partition(), claim.position(), withEpochs),
+                                        claim.commitTimeMs(),
+                                        change))
+                .filter(item -> !item.lookup().isNeedless());
     }
 
     private void onAnswers(List<Item> items, Map<Lookup, LogView> views) {
         asking = false;
         for (Item item : items) {
             if (views.containsKey(item.lookup())) {
-                correct(item, views.get(item.lookup()));
+                review(item, views.get(item.lookup()));
             } else if (item.change().isPresent()) {
                 changed.merge(item.key(), item.change().get(), Change::and);
             } else {
@@ -202,14 +210,35 @@ final class PositionReview {
         }
     }
 
-    private void correct(Item item, LogView view) {
-        Key key = item.key();
+    private void review(Item item, LogView view) {
         LogPosition from = item.lookup().position();
         LogPosition to = view.corrected(from, item.change().flatMap(Change::lowest));
-        if (to.equals(from)) {
-            return;
+        if (!to.equals(from)) {
+            correct(item, view, to);
+        } else if (from.offset() > view.highWatermark() && item.commitTimeMs().isPresent()) {
+            reviewTruncation(item, view);
         }
-        Event.Corrected event = new Event.Corrected(key.groupId(), key.partition(), from, to);
+    }
+
+    /**
+     * Tests a position that looks truncated. The group cannot have processed records that are newer
+     * than its commit, although their epoch says so.
+     */
+    private void reviewTruncation(Item item, LogView view) {
+        int epoch = item.lookup().position().leaderEpoch().orElseThrow();
+        var unused =
+                environment
+                        .views()
+                        .firstAfter(item.key().partition(), item.commitTimeMs().getAsLong(), epoch)
+                        .thenAcceptAsync(
+                                unread -> unread.ifPresent(to -> correct(item, view, to)),
+                                environment::run);
+    }
+
+    private void correct(Item item, LogView view, LogPosition to) {
+        Key key = item.key();
+        Event.Corrected event =
+                new Event.Corrected(key.groupId(), key.partition(), item.lookup().position(), to);
         if (!event.onlyAddsEpoch()) {
             // The next commit may overtake the correction, and repeat the wrong epoch.
             changed.merge(key, new Change(Optional.of(to), false), Change::and);

@@ -2,7 +2,6 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
-import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.broker.group.GroupStart;
@@ -78,13 +77,7 @@ final class StartOffsets {
         return switch (start.kind()) {
             case EARLIEST -> List.of(Question.earliest(partition));
             case AT_TIME ->
-                    List.of(
-                            Question.latest(partition),
-                            new Question(
-                                    partition,
-                                    OffsetQuery.newBuilder()
-                                            .setTimestampMs(start.value())
-                                            .build()));
+                    List.of(Question.latest(partition), Question.since(partition, start.value()));
             case BEFORE_LATEST -> List.of(Question.latest(partition), Question.earliest(partition));
         };
     }

@@ -11,7 +11,10 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Leaders whose partitions all hold the same records, of epoch 0. Thread-safe. */
+/**
+ * Leaders whose partitions all hold the same records, of epoch 0, with their offsets as times.
+ * Thread-safe.
+ */
 final class FakeLogs {
     volatile long start;
     volatile long end = 10;
@@ -29,7 +32,8 @@ final class FakeLogs {
         ListOffsetsResponse.Builder response = ListOffsetsResponse.newBuilder();
         for (OffsetQuery query : request.getQueriesList()) {
             OffsetResult.Builder result = response.addResultsBuilder();
-            long next = Math.max(start, query.getOffset());
+            long next =
+                    Math.max(start, query.hasOffset() ? query.getOffset() : query.getTimestampMs());
             if (query.hasAnchor()) {
                 result.setPosition(before(query.getAnchor() == Anchor.ANCHOR_LATEST ? end : start));
             } else if (next < end - compacted) {

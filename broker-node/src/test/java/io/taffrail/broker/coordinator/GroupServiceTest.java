@@ -45,6 +45,8 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.MetadataChange;
+import io.taffrail.model.cluster.PartitionEntry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -75,6 +77,7 @@ class GroupServiceTest {
     private static final String GROUP = "billing";
     private static final String TOPIC = "orders";
     private static final int PARTITIONS = 2;
+    private static final long COMMIT_TIME_MS = 3;
 
     private final FakeClusterView cluster = new FakeClusterView();
     private final FakePartitions partitions = new FakePartitions();
@@ -166,7 +169,7 @@ class GroupServiceTest {
                         new LogPosition(offset, epoch),
                         Optional.empty(),
                         "data",
-                        OptionalLong.empty(),
+                        OptionalLong.of(COMMIT_TIME_MS),
                         UnknownFields.NONE);
         GroupEntry entry =
                 new GroupEntry(
@@ -364,6 +367,18 @@ class GroupServiceTest {
         cluster.setConfirmed(true);
         assertThat(client.assignedAt(Position.newBuilder().setOffset(2)).getGrant())
                 .isGreaterThan(first.getGrant());
+    }
+
+    @Test
+    void aStoredPositionBeyondAFormerEpochDoesNotHideRecordsThatAreNewerThanItsCommit()
+            throws Exception {
+        PartitionEntry elected =
+                SampleCluster.partition(
+                        SampleCluster.topicId(TOPIC), 0, 1, OptionalInt.of(BROKER), BROKER);
+        cluster.apply(new MetadataChange.PartitionChanged(elected));
+        beginWith(5000, OptionalInt.of(0));
+        new Client(Membership.newBuilder())
+                .assignedAt(Position.newBuilder().setOffset(COMMIT_TIME_MS + 1).setLeaderEpoch(0));
     }
 
     @Test
