@@ -26,14 +26,19 @@ final class Retention {
         }
         long sizeBytes = segments.stream().mapToLong(segment -> segment.summary().logBytes()).sum();
         long start = logStartOffset;
-        for (Segment segment : segments) {
+        for (int i = 0; i < segments.size(); i++) {
+            Segment segment = segments.get(i);
             long bytes = segment.summary().logBytes();
             boolean tooMuch =
                     config.retentionBytes().isPresent()
                             && sizeBytes - bytes >= config.retentionBytes().getAsLong();
             boolean goes =
                     !segment.isEmpty()
-                            && (tooMuch || tooOld(config.retentionAge(), segment, nowMs));
+                            && (tooMuch
+                                    || tooOld(
+                                            config.retentionAge(),
+                                            segments.subList(i, segments.size()),
+                                            nowMs));
             if (!goes || segment.endOffset() > highWatermark) {
                 break;
             }
@@ -43,8 +48,21 @@ final class Retention {
         return start;
     }
 
-    private static boolean tooOld(Optional<Duration> retention, Segment segment, long nowMs) {
-        return retention.isPresent()
-                && nowMs - segment.summary().maxAppendTimeMs() > retention.get().toMillis();
+    /**
+     * Returns whether the first of {@code segments} is too old. If its time is in the future, a
+     * clock was ahead. It is then at least as old as the next segment with a possible time (P16).
+     */
+    private static boolean tooOld(
+            Optional<Duration> retention, List<Segment> segments, long nowMs) {
+        if (retention.isEmpty()) {
+            return false;
+        }
+        for (Segment segment : segments) {
+            long ageMs = nowMs - segment.summary().maxAppendTimeMs();
+            if (!segment.isEmpty() && ageMs >= 0) {
+                return ageMs > retention.get().toMillis();
+            }
+        }
+        return false;
     }
 }

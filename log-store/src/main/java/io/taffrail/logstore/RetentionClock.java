@@ -3,55 +3,108 @@ package io.taffrail.logstore;
 
 import io.taffrail.model.Clock;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Clock for retention by age (P16). If the wall clock jumped ahead, all records would be too old at
- * once and would be deleted. So this clock compares it with the monotonic clock: while the wall
- * clock is more than a minute ahead, it returns no time, and retention and compaction pause. After
- * a restart the wall clock is trusted again. There is one for each node. Thread-safe.
+ * Clock for decisions by age (P16). If the wall clock jumped ahead, all records would be too old at
+ * once and would be deleted. So this clock compares it with the monotonic clock, and remembers the
+ * courses that it has left. There is one for each node. Thread-safe.
  */
 public final class RetentionClock {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionClock.class);
-    private static final long ALLOWED_LEAD_MS = Duration.ofMinutes(1).toMillis();
+    private static final long TOLERANCE_MS = Duration.ofMinutes(1).toMillis();
+    private static final Duration DOUBT = Duration.ofDays(1);
+    private static final int MAX_JUMPS = 1000;
+
+    /**
+     * Jump ahead that was not corrected.
+     *
+     * @param fromCourseMs course before the jump
+     * @param atMs monotonic time at which it was noticed
+     */
+    private record Jump(long fromCourseMs, long atMs) {}
 
     private final Clock clock;
-    private long trustedWallMs;
-    private long trustedNanos;
-    private boolean paused;
+    private final long startNanos;
+    private final Deque<Jump> jumps = new ArrayDeque<>(); // the oldest first
+
+    /**
+     * Wall time minus monotonic time. A step back does not lower it, so that the correction of that
+     * step does not count as a jump.
+     */
+    private long courseMs;
 
     public RetentionClock(Clock clock) {
         this.clock = clock;
-        this.trustedWallMs = clock.wallMs();
-        this.trustedNanos = clock.nanoTime();
+        this.startNanos = clock.nanoTime();
+        this.courseMs = clock.wallMs();
     }
 
     /**
-     * Returns the time in milliseconds since 1970, or empty while the wall clock cannot be trusted.
+     * Returns the time at which to judge whether something has reached {@code age}, in milliseconds
+     * since 1970. A jump ahead is left out until it has this age itself. By then everything from
+     * before the jump is old enough, whichever time is right.
+     */
+    public synchronized long nowMs(Duration age) {
+        long wallMs = clock.wallMs();
+        return timeBeforeJumps(wallMs, age).orElse(wallMs);
+    }
+
+    /**
+     * Returns the time in milliseconds since 1970, or empty for a day after the wall clock jumped
+     * ahead, unless it is corrected. Callers that know their age limit need no pause: see {@link
+     * #nowMs(Duration)}.
      */
     public synchronized OptionalLong nowMs() {
         long wallMs = clock.wallMs();
-        long nanos = clock.nanoTime();
-        long expectedMs = trustedWallMs + (nanos - trustedNanos) / 1_000_000;
-        long leadMs = wallMs - expectedMs;
-        if (leadMs > ALLOWED_LEAD_MS) {
-            if (!paused) {
-                LOG.warn(
-                        "retention and compaction are paused: the system clock jumped ahead by"
-                                + " {} s. Correct it, or restart this node if the new time is right",
-                        leadMs / 1000);
+        return timeBeforeJumps(wallMs, DOUBT).isPresent()
+                ? OptionalLong.empty()
+                : OptionalLong.of(wallMs);
+    }
+
+    /**
+     * Returns the time without the jumps that are younger than {@code age}, or empty if none is.
+     */
+    private OptionalLong timeBeforeJumps(long wallMs, Duration age) {
+        long elapsedMs = (clock.nanoTime() - startNanos) / 1_000_000;
+        follow(wallMs - elapsedMs, elapsedMs);
+        for (Jump jump : jumps) {
+            if (Duration.ofMillis(elapsedMs - jump.atMs()).compareTo(age) <= 0) {
+                return OptionalLong.of(jump.fromCourseMs() + elapsedMs);
             }
-            paused = true;
-            return OptionalLong.empty();
         }
-        if (paused) {
-            LOG.info("retention and compaction continue: the system clock is correct again");
-            paused = false;
+        return OptionalLong.empty();
+    }
+
+    private void follow(long presentCourseMs, long elapsedMs) {
+        while (!jumps.isEmpty()
+                && presentCourseMs <= jumps.getLast().fromCourseMs() + TOLERANCE_MS) {
+            courseMs = jumps.removeLast().fromCourseMs();
+            LOG.info("the system clock was set back after its jump ahead");
         }
-        trustedWallMs = wallMs;
-        trustedNanos = nanos;
-        return OptionalLong.of(wallMs);
+        long leadMs = presentCourseMs - courseMs;
+        if (leadMs > TOLERANCE_MS) {
+            LOG.warn(
+                    "the system clock jumped ahead by {} s. Records and groups do not expire earlier"
+                            + " because of this. If the new time is wrong, correct it before you"
+                            + " restart this node",
+                    leadMs / 1000);
+            remember(new Jump(courseMs, elapsedMs));
+        }
+        if (leadMs >= -TOLERANCE_MS) {
+            courseMs = presentCourseMs;
+        }
+    }
+
+    private void remember(Jump jump) {
+        jumps.add(jump);
+        if (jumps.size() > MAX_JUMPS) { // merging the two oldest can only delay an expiry
+            Jump oldest = jumps.removeFirst();
+            jumps.addFirst(new Jump(oldest.fromCourseMs(), jumps.removeFirst().atMs()));
+        }
     }
 }

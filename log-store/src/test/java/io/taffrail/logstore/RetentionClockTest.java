@@ -49,6 +49,38 @@ class RetentionClockTest {
     }
 
     @Test
+    void trustsAClockThatWasSetBackAndCorrected() {
+        clock.wallMs -= 120_000;
+        assertThat(retention.nowMs()).hasValue(clock.wallMs);
+        clock.pass(Duration.ofSeconds(5));
+        clock.wallMs += 120_000;
+        assertThat(retention.nowMs()).hasValue(clock.wallMs);
+        assertThat(retention.nowMs(Duration.ofDays(7))).isEqualTo(clock.wallMs);
+    }
+
+    @Test
+    void adoptsAJumpThatStaysOnceItCanExpireNothingEarly() {
+        long jumpMs = Duration.ofDays(400).toMillis();
+        clock.wallMs += jumpMs;
+        assertThat(retention.nowMs(Duration.ofHours(1))).isEqualTo(clock.wallMs - jumpMs);
+        clock.pass(Duration.ofDays(2));
+        assertThat(retention.nowMs(Duration.ofHours(1))).isEqualTo(clock.wallMs);
+        assertThat(retention.nowMs(Duration.ofDays(7))).isEqualTo(clock.wallMs - jumpMs);
+        assertThat(retention.nowMs()).hasValue(clock.wallMs);
+    }
+
+    @Test
+    void aMachineThatIsSuspendedEveryNightFallsNoFurtherBehind() {
+        long nightMs = Duration.ofHours(12).toMillis();
+        for (int day = 1; day < 1500; day++) {
+            clock.pass(Duration.ofHours(12));
+            clock.wallMs += nightMs;
+            assertThat(retention.nowMs(Duration.ofHours(30)))
+                    .isEqualTo(clock.wallMs - Math.min(day, 3) * nightMs);
+        }
+    }
+
+    @Test
     void mayStepBack() {
         clock.wallMs -= Duration.ofDays(1).toMillis();
         assertThat(retention.nowMs()).hasValue(clock.wallMs);

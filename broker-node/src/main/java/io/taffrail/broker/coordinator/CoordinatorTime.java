@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import io.taffrail.broker.group.GroupTimeouts;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
 import java.time.Duration;
+import java.util.OptionalLong;
 
 /**
  * Time of the coordinators on this broker. It stands still while their thread is delayed, because
@@ -34,7 +36,8 @@ final class CoordinatorTime {
     }
 
     Moment now() {
-        return new Moment(ms(), clock.wallMs(), wallClock.nowMs());
+        long expiryClockMs = wallClock.nowMs(Duration.ofMillis(GroupTimeouts.DEFAULT.expiryMs()));
+        return new Moment(ms(), clock.wallMs(), OptionalLong.of(expiryClockMs));
     }
 
     /** Returns the milliseconds that count for timeouts. */

@@ -8,6 +8,7 @@ import java.util.OptionalLong;
  *
  * @param ms coordinator's own time for timeouts, which stops while the coordinator is delayed (G13)
  * @param wallMs milliseconds since 1970, for people
- * @param soundWallMs the same, or empty while the wall clock cannot be trusted
+ * @param soundWallMs the same without recent jumps ahead (P16), for expiry; if empty, nothing
+ *     expires
  */
 public record Moment(long ms, long wallMs, OptionalLong soundWallMs) {}

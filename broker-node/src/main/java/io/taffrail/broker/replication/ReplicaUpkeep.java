@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RetentionClock;
+import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import java.io.IOException;
 import java.time.Duration;
@@ -11,7 +12,6 @@ import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -173,12 +173,12 @@ public final class ReplicaUpkeep implements AutoCloseable {
      * start (P16).
      */
     private void retain(LocalReplica replica, PartitionLog log) throws IOException {
-        retentionClock.nowMs().ifPresent(log::expireProducers);
+        log.expireProducers(retentionClock.nowMs(ProducerStates.EXPIRY));
         log.rollIfTooOld();
-        OptionalLong now = retentionClock.nowMs();
-        if (replica.leader().isPresent() && now.isPresent()) {
+        long nowMs = retentionClock.nowMs(log.config().retentionAge().orElse(Duration.ZERO));
+        if (replica.leader().isPresent()) {
             long before = log.logStartOffset();
-            log.retain(now.getAsLong());
+            log.retain(nowMs);
             if (log.logStartOffset() > before) {
                 LOG.info(
                         "{}: deleted old records. The log now starts at offset {}",
@@ -190,11 +190,11 @@ public final class ReplicaUpkeep implements AutoCloseable {
     }
 
     private void compact(LocalReplica replica, PartitionLog log) throws IOException {
-        OptionalLong now = retentionClock.nowMs();
-        if (log.config().compact() && now.isPresent()) {
+        if (log.config().compact()) {
+            long nowMs = retentionClock.nowMs(log.config().deleteRetention());
             long tombstoneEnd = tombstoneEnd(replica, log);
             LogCompactor.Result result =
-                    new LogCompactor(log, COMPACTION_MAP_BYTES).run(now.getAsLong(), tombstoneEnd);
+                    new LogCompactor(log, COMPACTION_MAP_BYTES).run(nowMs, tombstoneEnd);
             LOG.debug("compacted {}: {}", replica.partition(), result);
         }
     }
