@@ -17,6 +17,7 @@ import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.SegmentSummary;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -42,6 +43,8 @@ import java.util.Set;
  * The recovered log holds no file open until it is used.
  */
 public final class LogRecovery {
+    private static final int REWRITE_BYTES = 256 << 10;
+
     private final SegmentContext context;
     private final FlushPolicy flush;
     private final List<String> notes = new ArrayList<>();
@@ -258,7 +261,15 @@ public final class LogRecovery {
         closedInOrder = false;
         SegmentScan scan =
                 SegmentScan.run(
-                        context, scannedEpochs, base, lastEpoch, checkpoint.recoveryPoint());
+                        context,
+                        scannedEpochs,
+                        base,
+                        lastEpoch,
+                        checkpoint.recoveryPoint(),
+                        fsyncedEnd.offset());
+        if (flush == FlushPolicy.COMMIT && scan.unforcedPosition().isPresent()) {
+            writeAgain(scan.path(), scan.unforcedPosition().getAsLong(), scan.summary().logBytes());
+        }
         bytesScanned += scan.bytesVerified();
         damage.addAll(scan.damage());
         open(base, scan.summary());
@@ -277,6 +288,20 @@ public final class LogRecovery {
         cutMayHaveBeenAcknowledged |= !tail.runsPastTheEnd();
         notes.add("removed " + tail.bytes() + " bytes of a torn tail: " + where);
         return true;
+    }
+
+    /**
+     * Writes the same bytes again, so that the next fsync covers them. After a failed fsync, Linux
+     * keeps the pages readable but never writes them (P18). A crash during this changes no byte.
+     */
+    private void writeAgain(Path path, long from, long end) throws IOException {
+        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(REWRITE_BYTES, end - from));
+        try (var file = files().open(path, FileSystem.OpenMode.READ_WRITE)) {
+            for (long position = from; position < end; position += buffer.capacity()) {
+                file.read(position, buffer.clear());
+                file.write(position, buffer.flip());
+            }
+        }
     }
 
     private void cut(SegmentScan scan, BadTail tail) throws IOException {

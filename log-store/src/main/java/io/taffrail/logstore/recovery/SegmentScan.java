@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Scan of one segment from front to back. Reads only headers below the recovery point, and every
@@ -25,6 +26,7 @@ final class SegmentScan {
     private final SegmentContext context;
     private final LeaderEpochs epochs;
     private final Path path;
+    private final long fsyncedEndOffset;
     private final List<DamagedRange> damage = new ArrayList<>();
 
     private SegmentSummary summary;
@@ -32,6 +34,7 @@ final class SegmentScan {
     private long expectedOffset;
     private int lastEpoch;
     private long bytesVerified;
+    private OptionalLong unforcedPosition = OptionalLong.empty();
 
     /**
      * Bytes at the end of the file that are not a valid entry.
@@ -47,6 +50,7 @@ final class SegmentScan {
      *
      * @param epochs receives each leader epoch that is found
      * @param lastEpoch leader epoch of the entry before this segment; -1 if there is none
+     * @param fsyncedEndOffset offset below which an fsync is known to have succeeded
      * @throws NewerFormatException if an intact entry has a format that this version cannot read
      */
     static SegmentScan run(
@@ -54,9 +58,11 @@ final class SegmentScan {
             LeaderEpochs epochs,
             long baseOffset,
             int lastEpoch,
-            long recoveryPoint)
+            long recoveryPoint,
+            long fsyncedEndOffset)
             throws IOException {
-        SegmentScan scan = new SegmentScan(context, epochs, baseOffset, lastEpoch);
+        SegmentScan scan =
+                new SegmentScan(context, epochs, baseOffset, lastEpoch, fsyncedEndOffset);
         try (LogFile file = context.files().open(scan.path, OpenMode.READ)) {
             long size = file.size();
             long position = scan.scan(file, Depth.HEADERS, 0, size, recoveryPoint);
@@ -66,7 +72,12 @@ final class SegmentScan {
     }
 
     private SegmentScan(
-            SegmentContext context, LeaderEpochs epochs, long baseOffset, int lastEpoch) {
+            SegmentContext context,
+            LeaderEpochs epochs,
+            long baseOffset,
+            int lastEpoch,
+            long fsyncedEndOffset) {
+        this.fsyncedEndOffset = fsyncedEndOffset;
         this.context = context;
         this.epochs = epochs;
         this.path = context.file(baseOffset, SegmentContext.LOG_SUFFIX);
@@ -136,6 +147,9 @@ final class SegmentScan {
         lastEpoch = summary.lastEpoch();
         if (depth == Depth.WHOLE) {
             bytesVerified += scanner.nextPosition() - scanner.position();
+            if (unforcedPosition.isEmpty() && expectedOffset > fsyncedEndOffset) {
+                unforcedPosition = OptionalLong.of(scanner.position());
+            }
         }
     }
 
@@ -147,6 +161,11 @@ final class SegmentScan {
     /** Returns the damage that valid entries follow. */
     List<DamagedRange> damage() {
         return damage;
+    }
+
+    /** Returns the position of the first valid entry that no fsync is known to have covered. */
+    OptionalLong unforcedPosition() {
+        return unforcedPosition;
     }
 
     Optional<BadTail> badTail() {
