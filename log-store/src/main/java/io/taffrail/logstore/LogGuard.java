@@ -5,8 +5,10 @@ import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.segment.DamagedEntryException;
+import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -48,6 +50,7 @@ final class LogGuard {
     private final PatientFiles files;
     private final GroupCommit groupCommit;
     private final Owner owner;
+    private final IoTimer changing;
     private final ReentrantLock lock = new ReentrantLock();
     private volatile List<DamagedRange> damage;
     private volatile boolean awaitsRepair; // damage was found when the log was opened
@@ -65,12 +68,14 @@ final class LogGuard {
             PatientFiles files,
             GroupCommit groupCommit,
             List<DamagedRange> damage,
+            Clock clock,
             Owner owner) {
         this.directory = directory;
         this.files = files;
         this.groupCommit = groupCommit;
         this.damage = damage;
         this.owner = owner;
+        this.changing = new IoTimer(clock);
         this.awaitsRepair = !damage.isEmpty();
     }
 
@@ -136,6 +141,7 @@ final class LogGuard {
 
     private <T> T changeAndUnlock(Answer<T> change) throws IOException {
         try {
+            changing.begin();
             requireOpen();
             return change.get();
         } catch (ResourceExhaustedException e) {
@@ -143,6 +149,7 @@ final class LogGuard {
         } catch (IOException e) {
             throw failed(e);
         } finally {
+            changing.end();
             lock.unlock();
         }
     }
@@ -183,6 +190,7 @@ final class LogGuard {
     private void runExclusive(boolean repairs, Change change) throws IOException {
         lock.lock();
         try {
+            changing.begin();
             requireNotClosed();
             if (!repairs) {
                 requireNoRepair();
@@ -193,6 +201,7 @@ final class LogGuard {
         } catch (IOException e) {
             throw failed(e);
         } finally {
+            changing.end();
             lock.unlock();
         }
     }
@@ -210,6 +219,14 @@ final class LogGuard {
             }
             throw e;
         }
+    }
+
+    /**
+     * Returns how long the change in progress has taken so far, or zero if there is none or it
+     * waits for a file descriptor. Takes no lock.
+     */
+    Duration changeDuration() {
+        return files.isWaiting() ? Duration.ZERO : changing.outstanding();
     }
 
     boolean isOpen() {

@@ -29,7 +29,6 @@ final class LogWriter {
     private final Path directory;
     private final LogSegments segments;
     private final LeaderEpochs epochs;
-    private final IoTimer writing;
     private volatile ProducerStates producers; // expiry does not take the log's lock
 
     LogWriter(
@@ -45,12 +44,6 @@ final class LogWriter {
         this.segments = segments;
         this.epochs = epochs;
         this.producers = producers;
-        this.writing = new IoTimer(environment.clock());
-    }
-
-    /** Returns the timer of writes, which any thread may read. */
-    IoTimer writing() {
-        return writing;
     }
 
     void reconfigure(LogConfig changed) {
@@ -177,14 +170,11 @@ final class LogWriter {
 
     private void write(ByteBuffer[] bytes, List<Segment.EntryHeader> headers) throws IOException {
         Segment active = segments.active();
-        writing.begin();
         try {
             active.append(bytes, headers);
         } catch (DiskFullException e) {
             active.discardUnfinishedWrite();
             throw e;
-        } finally {
-            writing.end();
         }
         for (Segment.EntryHeader header : headers) {
             producers.stored(header.buffer(), header.at());

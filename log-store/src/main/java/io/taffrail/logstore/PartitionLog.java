@@ -160,6 +160,7 @@ public final class PartitionLog implements AutoCloseable {
                         files,
                         groupCommit,
                         recovered.report().damage(),
+                        environment.clock(),
                         new ChangeOutcome());
     }
 
@@ -502,7 +503,7 @@ public final class PartitionLog implements AutoCloseable {
      * it.
      */
     public void reportSlowIo(Duration threshold) {
-        Duration write = writer.writing().outstanding();
+        Duration write = guard.changeDuration();
         Duration fsync = forcing.outstanding();
         Duration longest = write.compareTo(fsync) > 0 ? write : fsync;
         if (longest.compareTo(threshold) >= 0) {
