@@ -21,6 +21,7 @@ import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.testsupport.FreePorts;
 import java.net.InetSocketAddress;
@@ -161,6 +162,7 @@ final class TestQuorum implements AutoCloseable {
                 Duration.ofMillis(500),
                 snapshotThreshold,
                 false,
+                ReplicaLimits.ofHeap(4L << 30),
                 "test");
     }
 

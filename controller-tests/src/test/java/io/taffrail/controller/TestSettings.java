@@ -5,6 +5,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
+import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,6 +67,7 @@ public final class TestSettings {
                 Duration.ofMillis(500),
                 snapshotThreshold,
                 false,
+                ReplicaLimits.ofHeap(4L << 30),
                 "test");
     }
 }

@@ -3,6 +3,7 @@ package io.taffrail.controller;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.controller.placement.ReplicaCensus;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.model.cluster.MetadataImage;
@@ -40,6 +41,10 @@ final class ControllerMetrics {
         gauge("members", "Number of voting controllers", Quorum::memberCount);
         gauge("brokers", "Number of registered brokers", each -> image(each).brokers().size());
         gauge("partitions", "Number of partitions in all topics", ControllerMetrics::partitions);
+        gauge(
+                "replicas",
+                "Number of replicas in all topics",
+                each -> new ReplicaCensus(image(each)).inCluster());
         peers = new PeerMetrics(registry);
     }
 

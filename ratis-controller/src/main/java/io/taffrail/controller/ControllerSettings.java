@@ -3,6 +3,7 @@ package io.taffrail.controller;
 
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
+import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -30,6 +31,7 @@ import java.util.Optional;
  * @param snapshotThresholdEntries number of log entries between two snapshots
  * @param replaceLostDisks true if an empty disk may replace a broker's missing disk without an
  *     operator's decision (P2)
+ * @param replicaLimits numbers of replicas for which this node has room
  * @param softwareVersion version of this software, as text for people
  */
 public record ControllerSettings(
@@ -47,6 +49,7 @@ public record ControllerSettings(
         Duration shortGrace,
         long snapshotThresholdEntries,
         boolean replaceLostDisks,
+        ReplicaLimits replicaLimits,
         String softwareVersion) {
     public ControllerSettings {
         peers = List.copyOf(peers);

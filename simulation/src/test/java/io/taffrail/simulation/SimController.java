@@ -14,6 +14,7 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.simulation.raft.SimRaft;
 import io.taffrail.simulation.raft.SimRaftDisk;
@@ -36,6 +37,7 @@ public final class SimController extends SimNode {
     private final DirectoryId directoryId;
     private final SimRaftDisk disk = new SimRaftDisk();
     private final ControllerSettings settings;
+    private int firstFeatureLevel = FeatureLevel.MAX;
     private Optional<ControllerServices> services = Optional.empty();
 
     SimController(SimWorld world, SimRaft raft, int id, PlantedBug bug) {
@@ -64,6 +66,7 @@ public final class SimController extends SimNode {
                 SHORT_GRACE,
                 Long.MAX_VALUE,
                 true, // no operator is there to report a replaced disk
+                ReplicaLimits.ofHeap(4L << 30),
                 "simulated");
     }
 
@@ -90,7 +93,7 @@ public final class SimController extends SimNode {
                                 .toList());
         made.attach(
                 new SimRaftMember(raft, id(), disk, world().scheduler(), started, made.events()),
-                FeatureLevel.MAX);
+                firstFeatureLevel);
         services = Optional.of(made);
     }
 
@@ -98,6 +101,11 @@ public final class SimController extends SimNode {
         return bug == PlantedBug.TORN_TAIL_TAKEN_FOR_HARMLESS
                 ? ServerInterceptors.intercept(service, new SwallowedReports())
                 : service;
+    }
+
+    /** Sets the feature level of the new cluster. Must be called before the first start. */
+    void formAt(int featureLevel) {
+        firstFeatureLevel = featureLevel;
     }
 
     private TopicId newTopicId() {

@@ -158,6 +158,24 @@ final class ConfigTable {
                             + " are not in sync, unless a reassignment sets another limit. 0: no"
                             + " limit.");
 
+    static final ConfigKey<Optional<Integer>> MAX_BROKER_REPLICAS =
+            new ConfigKey<>(
+                    "broker.max.replicas",
+                    ValueType.orAuto(ValueType.count(1, Integer.MAX_VALUE)),
+                    "auto",
+                    "Maximum number of replicas on this broker. New topics, partitions and"
+                            + " reassignments above it are refused; existing replicas still open."
+                            + " auto: 12 for each MiB of heap.");
+
+    static final ConfigKey<Optional<Integer>> MAX_CLUSTER_REPLICAS =
+            new ConfigKey<>(
+                    "cluster.max.replicas",
+                    ValueType.orAuto(ValueType.count(1, Integer.MAX_VALUE)),
+                    "auto",
+                    "Maximum number of replicas in the cluster, whose metadata every node holds."
+                            + " The lowest value of the brokers and the active controller applies."
+                            + " auto: 64 for each MiB of heap.");
+
     static final ConfigKey<Path> DATA_DIR =
             new ConfigKey<>(
                     "data.dir",
@@ -322,7 +340,13 @@ final class ConfigTable {
                                     SESSION_TIMEOUT,
                                     DEFAULT_PARTITIONS,
                                     DEFAULT_REPLICATION_FACTOR)),
-                    new ConfigSection("Replication", List.of(REPLICA_LAG, CATCH_UP_RATE)),
+                    new ConfigSection(
+                            "Replication",
+                            List.of(
+                                    REPLICA_LAG,
+                                    CATCH_UP_RATE,
+                                    MAX_BROKER_REPLICAS,
+                                    MAX_CLUSTER_REPLICAS)),
                     new ConfigSection(
                             "The disk",
                             List.of(

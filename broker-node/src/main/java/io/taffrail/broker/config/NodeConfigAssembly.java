@@ -7,6 +7,7 @@ import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.server.ApiLimits;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import java.util.EnumMap;
@@ -29,7 +30,9 @@ record NodeConfigAssembly(ConfigValues values) {
                 topics(),
                 storage(),
                 new ReplicationConfig(
-                        values.get(ConfigTable.REPLICA_LAG), values.get(ConfigTable.CATCH_UP_RATE)),
+                        values.get(ConfigTable.REPLICA_LAG),
+                        values.get(ConfigTable.CATCH_UP_RATE),
+                        replicaLimits()),
                 new LimitsConfig(api(), produce(), fetch(), groups(), maxProducers()),
                 values.get(ConfigTable.LOG_FORMAT),
                 new TracesConfig(
@@ -86,6 +89,13 @@ record NodeConfigAssembly(ConfigValues values) {
                 new TopicDefaults(defaults),
                 values.get(ConfigTable.DEFAULT_PARTITIONS),
                 values.get(ConfigTable.DEFAULT_REPLICATION_FACTOR));
+    }
+
+    private ReplicaLimits replicaLimits() {
+        ReplicaLimits auto = ReplicaLimits.ofHeap(Runtime.getRuntime().maxMemory());
+        return new ReplicaLimits(
+                values.get(ConfigTable.MAX_BROKER_REPLICAS).orElse(auto.broker()),
+                values.get(ConfigTable.MAX_CLUSTER_REPLICAS).orElse(auto.cluster()));
     }
 
     private StorageConfig storage() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.config;
 
+import io.taffrail.model.cluster.ReplicaLimits;
 import java.time.Duration;
 
 /**
@@ -10,5 +11,6 @@ import java.time.Duration;
  *     the ISR
  * @param catchUpBytesPerSecond maximum rate at which this broker receives entries for all its
  *     replicas that are not in sync, unless a reassignment sets another limit; 0: no limit
+ * @param limits numbers of replicas for which this node has room
  */
-public record ReplicationConfig(Duration lag, long catchUpBytesPerSecond) {}
+public record ReplicationConfig(Duration lag, long catchUpBytesPerSecond, ReplicaLimits limits) {}

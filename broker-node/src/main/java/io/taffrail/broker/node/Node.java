@@ -197,6 +197,7 @@ public final class Node implements AutoCloseable {
                         registry.getPrometheusRegistry()
                                 .register(new GroupMetrics(each.groupFigures())));
         metrics.watch(this::isReady);
+        metrics.show(config.replication().limits());
         if (broker.isEmpty()) {
             metrics.watch(environment.files(), directory.path(), threads.executors().upkeep());
         }
@@ -258,6 +259,7 @@ public final class Node implements AutoCloseable {
                                 SHORT_GRACE,
                                 SNAPSHOT_THRESHOLD_ENTRIES,
                                 config.storage().replaceLostDisks(),
+                                config.replication().limits(),
                                 SoftwareVersion.text()),
                         new ControllerEnvironment(
                                 environment.clock(),

@@ -17,6 +17,7 @@ import io.taffrail.broker.replication.ReplicaCounts;
 import io.taffrail.broker.server.CallObserver;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.producer.ProducerLimit;
+import io.taffrail.model.cluster.ReplicaLimits;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -149,6 +150,16 @@ public final class NodeMetrics
         ProducerMetrics.register(registry, producers);
     }
 
+    /** Registers the node's limits of replicas. */
+    void show(ReplicaLimits limits) {
+        Gauge.builder("taffrail.replicas.limit", limits::broker)
+                .description("Value of broker.max.replicas on this node")
+                .register(registry);
+        Gauge.builder("taffrail.replicas.cluster.limit", limits::cluster)
+                .description("Value of cluster.max.replicas on this node")
+                .register(registry);
+    }
+
     /** Registers the metrics of the node itself. */
     void watch(BooleanSupplier ready) {
         Gauge.builder("taffrail.node.ready", () -> ready.getAsBoolean() ? 1 : 0)
@@ -171,7 +182,7 @@ public final class NodeMetrics
         gauge(
                 "taffrail.disk.writable",
                 "1 while the broker can store records, 0 if the free space is below the reserve or"
-                        + " a write or an fsync failed",
+                        + " a write or an fsync hangs or failed",
                 disk,
                 each -> each.latest().use() == DirectoryReport.Use.ONLINE ? 1 : 0);
     }

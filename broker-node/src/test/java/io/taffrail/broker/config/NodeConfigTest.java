@@ -19,6 +19,7 @@ import io.taffrail.broker.server.ApiLimits;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import java.io.IOException;
@@ -80,6 +81,8 @@ final class NodeConfigTest {
                     "default.replication.factor=2",
                     "replica.lag.ms=2500",
                     "replica.catch.up.bytes.per.second=99",
+                    "broker.max.replicas=71",
+                    "cluster.max.replicas=72",
                     "data.dir=/srv/taffrail",
                     "disk.reserve.bytes=7",
                     "auto.replace.lost.disk=true",
@@ -158,7 +161,10 @@ final class NodeConfigTest {
                                         Duration.ofSeconds(30),
                                         Duration.ofSeconds(10),
                                         false),
-                                new ReplicationConfig(Duration.ofSeconds(5), 100L << 20),
+                                new ReplicationConfig(
+                                        Duration.ofSeconds(5),
+                                        100L << 20,
+                                        ReplicaLimits.ofHeap(Runtime.getRuntime().maxMemory())),
                                 new LimitsConfig(
                                         ApiLimits.DEFAULTS,
                                         ProduceLimits.DEFAULT,
@@ -206,7 +212,8 @@ final class NodeConfigTest {
                                         Duration.ofMillis(10),
                                         Duration.ofMillis(11),
                                         true),
-                                new ReplicationConfig(Duration.ofMillis(2500), 99),
+                                new ReplicationConfig(
+                                        Duration.ofMillis(2500), 99, new ReplicaLimits(71, 72)),
                                 new LimitsConfig(
                                         new ApiLimits(
                                                 12,

@@ -38,6 +38,7 @@ final class BrokerSessions {
     private final long sessionTimeout;
     private final long shortGrace;
     private final Map<Integer, BrokerSession> sessions = new TreeMap<>();
+    private final ReportedLimits limits = new ReportedLimits();
     private OptionalLong lastScan = OptionalLong.empty();
 
     BrokerSessions(Duration sessionTimeout, Duration shortGrace) {
@@ -60,6 +61,11 @@ final class BrokerSessions {
     /** Called when a broker has opened a stream under this registration. */
     void opened(int brokerId, long brokerEpoch, long now) {
         session(brokerId, brokerEpoch, now).opened(brokerEpoch, now);
+    }
+
+    /** Returns the limits that brokers sent when they opened their streams. Thread-safe. */
+    ReportedLimits limits() {
+        return limits;
     }
 
     /** Called for each heartbeat. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
+import io.grpc.Status;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.MisplacedLeaders;
@@ -36,13 +37,16 @@ final class ClusterUpkeep {
     private record Alive(long brokerEpoch, long since) {}
 
     private final Proposer proposer;
+    private final ReplicaAdmission admission;
     private final SortedMap<Integer, Alive> alive = new TreeMap<>();
     private CompletableFuture<?> asked = CompletableFuture.completedFuture(null);
+    private volatile String lastRefusal = "";
     private long nextLook;
     private long nextBalance;
 
-    ClusterUpkeep(Proposer proposer) {
+    ClusterUpkeep(Proposer proposer, ReplicaAdmission admission) {
         this.proposer = proposer;
+        this.admission = admission;
     }
 
     /**
@@ -75,12 +79,18 @@ final class ClusterUpkeep {
         asked =
                 CompletableFuture.allOf(
                                 commands.stream()
-                                        .map(proposer::propose)
+                                        .map(admission::propose)
                                         .toArray(CompletableFuture<?>[]::new))
-                        .exceptionally(ClusterUpkeep::tryAgainLater);
+                        .exceptionally(this::tryAgainLater);
     }
 
-    private static Void tryAgainLater(Throwable failure) {
+    private Void tryAgainLater(Throwable failure) {
+        Status status = Status.fromThrowable(failure);
+        if (status.getCode() == Status.Code.FAILED_PRECONDITION
+                && !lastRefusal.equals(status.getDescription())) {
+            lastRefusal = status.getDescription();
+            log.warn("the decommissioning of a broker waits: {}", lastRefusal);
+        }
         log.debug("the controller's periodic work failed; it will be repeated", failure);
         return null;
     }

@@ -10,6 +10,6 @@ import java.util.concurrent.ScheduledExecutorService;
  *
  * @param loop executor for sessions and the duties of the active controller
  * @param feed executor for the metadata streams
- * @param probes executor for probes of ports, which may block for a short time
+ * @param probes executor for work that takes a moment: probes of ports, and checks of limits
  */
 public record ControllerExecutors(ScheduledExecutorService loop, Executor feed, Executor probes) {}

@@ -43,6 +43,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
     static final int PRODUCER_IDS = 1000;
 
     private final Proposer proposer;
+    private final ReplicaAdmission admission;
     private final SessionDuties sessions;
     private final TopicRequests topicRequests;
     private final QuorumReport quorum;
@@ -51,12 +52,14 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
 
     ControllerServiceImpl(
             Proposer proposer,
+            ReplicaAdmission admission,
             SessionDuties sessions,
             TopicRequests topicRequests,
             QuorumReport quorum,
             SoftwareSurvey survey,
             Clock clock) {
         this.proposer = proposer;
+        this.admission = admission;
         this.sessions = sessions;
         this.topicRequests = topicRequests;
         this.quorum = quorum;
@@ -162,6 +165,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
     /** Decides a command as if it were the next entry, but does not apply it. */
     private CompletableFuture<Applied> decideOnly(Command command) {
         requireActive();
+        admission.requireRoom(command);
         ControllerState state = proposer.state();
         MetadataVersion next =
                 new MetadataVersion(proposer.term(), state.image().version().index() + 1);
@@ -224,7 +228,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
 
     private CompletableFuture<Applied> propose(Command command) {
         requireActive();
-        return proposer.propose(command).thenApply(ControllerServiceImpl::accepted);
+        return admission.propose(command).thenApply(ControllerServiceImpl::accepted);
     }
 
     private static Applied accepted(Applied applied) {

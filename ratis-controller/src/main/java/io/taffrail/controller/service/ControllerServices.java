@@ -68,12 +68,21 @@ public final class ControllerServices implements AutoCloseable {
         this.onDeath = onDeath;
         this.feed = new MetadataFeed(quorum::clusterId, clock, executors.feed());
         Proposer proposer = new Log();
+        BrokerSessions brokers =
+                new BrokerSessions(settings.sessionTimeout(), settings.shortGrace());
+        ReplicaAdmission admission =
+                new ReplicaAdmission(
+                        proposer,
+                        settings.nodeId(),
+                        settings.replicaLimits(),
+                        brokers.limits(),
+                        executors.probes());
         this.sessions =
                 new SessionDuties(
                         quorum::clusterId,
                         proposer,
                         clock,
-                        new BrokerSessions(settings.sessionTimeout(), settings.shortGrace()),
+                        brokers,
                         executors.loop(),
                         executors.probes(),
                         probe,
@@ -83,13 +92,14 @@ public final class ControllerServices implements AutoCloseable {
                         quorum,
                         proposer,
                         sessions,
-                        new ClusterUpkeep(proposer),
+                        new ClusterUpkeep(proposer, admission),
                         settings.topicDefaults(),
                         clock);
         this.services =
                 List.of(
                         new ControllerServiceImpl(
                                 proposer,
+                                admission,
                                 sessions,
                                 new TopicRequests(
                                         settings.defaultPartitions(),

@@ -2,6 +2,7 @@
 package io.taffrail.controller.service;
 
 import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.CreatePartitionsRequest;
@@ -9,10 +10,15 @@ import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.controller.decide.Command;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.config.TopicSetting;
 import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -23,6 +29,7 @@ import java.util.function.Supplier;
  */
 final class TopicRequests {
     private static final int USUAL_REPLICATION_FACTOR = 3;
+    private static final int MAX_VALUE_LENGTH = 64;
 
     private final int defaultPartitions;
     private final int defaultReplicationFactor;
@@ -94,8 +101,27 @@ final class TopicRequests {
                 request.getTopic(),
                 placed && partitions == 0 ? defaultPartitions : partitions,
                 placed && replicationFactor == 0 ? replicationFactor(image) : replicationFactor,
-                new TreeMap<>(request.getConfigsMap()),
+                settings(request.getConfigsMap()),
                 assignments(request.getAssignmentsList()));
+    }
+
+    /**
+     * Refuses long values, because every node keeps them. Leading zeros make a valid number of any
+     * length.
+     */
+    private static SortedMap<String, String> settings(Map<String, String> given) {
+        for (TopicSetting setting : TopicSetting.values()) {
+            int length = given.getOrDefault(setting.key(), "").length();
+            if (length > MAX_VALUE_LENGTH) {
+                throw StatusTranslator.toException(
+                        LogFailure.of(
+                                        LogError.INVALID_CONFIG,
+                                        "%s has %d characters: allowed are %d"
+                                                .formatted(setting.key(), length, MAX_VALUE_LENGTH))
+                                .inField("configs"));
+            }
+        }
+        return new TreeMap<>(given);
     }
 
     private int replicationFactor(MetadataImage image) {
@@ -115,7 +141,7 @@ final class TopicRequests {
         return new Command.AlterConfig(
                 request.getTopic(),
                 MoveRequests.topicId(request.getTopicId()),
-                new TreeMap<>(request.getConfigsMap()),
+                settings(request.getConfigsMap()),
                 new TreeSet<>(request.getUnsetConfigsList()));
     }
 

@@ -13,6 +13,7 @@ import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.testsupport.SimulatedClock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,7 +33,10 @@ class ClusterUpkeepTest {
     private static final long STEP = Duration.ofMillis(50).toNanos();
 
     private final LocalLog log = new LocalLog();
-    private final ClusterUpkeep upkeep = new ClusterUpkeep(log);
+    private final ReplicaAdmission admission =
+            new ReplicaAdmission(
+                    log, 1, ReplicaLimits.ofHeap(1 << 30), new ReportedLimits(), Runnable::run);
+    private final ClusterUpkeep upkeep = new ClusterUpkeep(log, admission);
     private long now = -7;
     private int incarnations;
 
@@ -271,7 +275,7 @@ class ClusterUpkeepTest {
         pass(Duration.ofSeconds(1));
         assertThat(partition("a").adding()).containsExactly(3);
         inSync("a", 1, 2, 3);
-        ClusterUpkeep next = new ClusterUpkeep(log);
+        ClusterUpkeep next = new ClusterUpkeep(log, admission);
         next.begin(now);
         inSync("b", 1, 2, 3);
         next.tick(now);

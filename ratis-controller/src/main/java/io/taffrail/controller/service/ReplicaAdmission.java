@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.service;
+
+import io.grpc.StatusRuntimeException;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.placement.ReplicaCensus;
+import io.taffrail.controller.quorum.Applied;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.MetadataVersion;
+import io.taffrail.model.cluster.ReplicaLimits;
+import io.taffrail.model.cluster.TopicEntry;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Check that commands add no more replicas than the nodes have room for. It precedes the log, so it
+ * works at every feature level, and replicas that exist are never refused. Such commands are
+ * proposed one at a time, because each check must see the result of the last. Thread-safe.
+ */
+final class ReplicaAdmission {
+    private static final int MAX_WAITING = 10_000;
+
+    private final Proposer proposer;
+    private final int nodeId;
+    private final ReplicaLimits own;
+    private final ReportedLimits reported;
+    private final Executor executor;
+    private final Semaphore places = new Semaphore(MAX_WAITING);
+    private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // guarded by this
+
+    /**
+     * @param own limits of this node, which also apply to brokers that have reported none
+     * @param executor runs the checks, which visit every partition
+     */
+    ReplicaAdmission(
+            Proposer proposer,
+            int nodeId,
+            ReplicaLimits own,
+            ReportedLimits reported,
+            Executor executor) {
+        this.proposer = proposer;
+        this.nodeId = nodeId;
+        this.own = own;
+        this.reported = reported;
+        this.executor = executor;
+    }
+
+    /** Proposes a command like {@link Proposer#propose}, unless {@link #requireRoom} refuses it. */
+    CompletableFuture<Applied> propose(Command command) {
+        if (!mayAddReplicas(command)) {
+            return proposer.propose(command);
+        }
+        if (!places.tryAcquire()) {
+            return CompletableFuture.failedFuture(
+                    StatusTranslator.toException(
+                            LogFailure.of(
+                                    LogError.OVERLOADED,
+                                    MAX_WAITING
+                                            + " requests for new replicas wait at the active controller: try again later")));
+        }
+        synchronized (this) {
+            CompletableFuture<Applied> applied =
+                    last.thenComposeAsync(before -> checkAndPropose(command), executor);
+            last =
+                    applied.handle(
+                            (result, failure) -> {
+                                places.release();
+                                return null;
+                            });
+            return applied;
+        }
+    }
+
+    private CompletableFuture<Applied> checkAndPropose(Command command) {
+        if (!proposer.active()) {
+            throw Failures.notController(proposer);
+        }
+        requireRoom(command);
+        return proposer.propose(command);
+    }
+
+    private static boolean mayAddReplicas(Command command) {
+        return command instanceof Command.CreateTopic
+                || command instanceof Command.CreatePartitions
+                || command instanceof Command.ReassignPartitions
+                || command instanceof Command.DecommissionBroker
+                || command instanceof Command.DrainBroker;
+    }
+
+    /**
+     * Checks a command against the present state. The topic of the consumer groups always has room.
+     *
+     * @throws StatusRuntimeException FAILED_PRECONDITION if a number would grow and be above its
+     *     limit
+     */
+    void requireRoom(Command command) {
+        if (!mayAddReplicas(command)
+                || (command instanceof Command.CreateTopic create
+                        && create.name().equals(TopicEntry.GROUPS))) {
+            return;
+        }
+        ControllerState state = proposer.state();
+        ControllerState result = after(state, command);
+        if (command instanceof Command.DecommissionBroker leaving) {
+            result = after(result, new Command.DrainBroker(leaving.brokerId(), Integer.MAX_VALUE));
+        }
+        ReplicaCensus from = new ReplicaCensus(state.image());
+        ReplicaCensus to = new ReplicaCensus(result.image());
+        requireMetadataRoom(from, to, nodeId, own);
+        for (BrokerEntry broker : state.image().brokers()) {
+            int id = broker.brokerId();
+            Optional<ReplicaLimits> limits = reported.of(id);
+            limits.ifPresent(known -> requireMetadataRoom(from, to, id, known));
+            int limit = limits.orElse(own).broker();
+            if (to.on(id) > Math.max(from.on(id), limit)) {
+                throw refusal(
+                        "broker " + id,
+                        to.on(id),
+                        "broker.max.replicas",
+                        limit,
+                        limits.isPresent() ? id : nodeId);
+            }
+        }
+    }
+
+    private ControllerState after(ControllerState state, Command command) {
+        MetadataVersion next =
+                new MetadataVersion(proposer.term(), state.image().version().index() + 1);
+        return state.after(state.decide(command, next, state.ledger().lastTimeMs()), next);
+    }
+
+    private static void requireMetadataRoom(
+            ReplicaCensus from, ReplicaCensus to, int node, ReplicaLimits limits) {
+        if (to.inCluster() > Math.max(from.inCluster(), limits.cluster())) {
+            throw refusal(
+                    "the cluster", to.inCluster(), "cluster.max.replicas", limits.cluster(), node);
+        }
+    }
+
+    private static StatusRuntimeException refusal(
+            String holder, int replicas, String setting, int limit, int node) {
+        return StatusTranslator.toException(
+                LogFailure.of(
+                        LogError.FAILED_PRECONDITION,
+                        String.format(
+                                "%s would have %d replicas, but %s is %d on node %d. Use fewer"
+                                        + " partitions, delete topics, or raise the setting, which by"
+                                        + " default follows the node's heap",
+                                holder, replicas, setting, limit, node)));
+    }
+}
