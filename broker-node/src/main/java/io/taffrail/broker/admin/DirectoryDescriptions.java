@@ -5,9 +5,11 @@ import io.taffrail.api.v1.DirectoryDescription;
 import io.taffrail.api.v1.DirectoryState;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
+import io.taffrail.model.cluster.MetadataImage;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -32,6 +34,13 @@ final class DirectoryDescriptions {
                 .sorted(Comparator.comparing(directory -> directory.id().toString()))
                 .map(directory -> describe(directory, figures.get(directory.id()), load))
                 .toList();
+    }
+
+    /** Returns what is wrong with a broker's disk, as far as this broker knows. */
+    Optional<String> problem(BrokerEntry broker, MetadataImage image) {
+        Optional<String> own =
+                broker.brokerId() == nodeId ? DiskProblem.found(report) : Optional.empty();
+        return own.or(() -> DiskProblem.recorded(broker, image));
     }
 
     private Map<DirectoryId, DirectoryReport.Directory> reported() {
@@ -62,7 +71,7 @@ final class DirectoryDescriptions {
 
     private static DirectoryState state(DirectoryReport.Use use) {
         return switch (use) {
-            case ONLINE -> DirectoryState.DIRECTORY_STATE_ONLINE;
+            case ONLINE, SLOW -> DirectoryState.DIRECTORY_STATE_ONLINE;
             case OFFLINE -> DirectoryState.DIRECTORY_STATE_OFFLINE;
             case READ_ONLY -> DirectoryState.DIRECTORY_STATE_READ_ONLY;
         };

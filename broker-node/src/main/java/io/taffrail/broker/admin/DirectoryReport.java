@@ -29,12 +29,19 @@ public interface DirectoryReport {
             long totalBytes,
             long freeBytes,
             long reserveBytes,
-            long logBytes) {}
+            long logBytes) {
+        public Directory with(Use other) {
+            return new Directory(id, path, other, totalBytes, freeBytes, reserveBytes, logBytes);
+        }
+    }
 
     /** Usability of a directory. */
     enum Use {
         ONLINE,
-        /** A write or an fsync failed or hung. */
+        /** A write or an fsync hangs. */
+        SLOW,
+
+        /** A write or an fsync failed. */
         OFFLINE,
         /** The free space is below the reserve. */
         READ_ONLY

@@ -2,6 +2,7 @@
 package io.taffrail.broker.lifecycle;
 
 import io.taffrail.model.cluster.Endpoint;
+import io.taffrail.model.cluster.ReplicaLimits;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -12,13 +13,15 @@ import java.util.UUID;
  * @param incarnationId random id of this process
  * @param endpoints advertised addresses
  * @param softwareVersion only displayed
+ * @param limits numbers of replicas for which the broker has room
  */
 public record BrokerIdentity(
         int brokerId,
         UUID incarnationId,
         List<Endpoint> endpoints,
         Optional<String> rack,
-        String softwareVersion) {
+        String softwareVersion,
+        ReplicaLimits limits) {
     public BrokerIdentity {
         endpoints = List.copyOf(endpoints);
     }

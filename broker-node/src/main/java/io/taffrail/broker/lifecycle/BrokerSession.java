@@ -66,14 +66,20 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
      * State of this broker that each heartbeat reports.
      *
      * @param applying whether the broker is applying metadata from the feed
+     * @param diskHung whether a write or an fsync hangs for so long that the broker must be fenced
      */
     public record Health(
             boolean recovered,
             boolean applying,
             boolean readOnly,
+            boolean diskHung,
             List<DirectoryId> slowDirectories,
             List<DirectoryId> offlineDirectories,
-            Set<Integer> unreachableBrokers) {}
+            Set<Integer> unreachableBrokers) {
+        boolean mayServe() {
+            return recovered && !diskHung;
+        }
+    }
 
     private final BrokerIdentity identity;
     private final DataDirectory directory;
@@ -91,6 +97,7 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
     private volatile long unfencedIndex;
     private volatile boolean fenced = true;
     private volatile boolean closed;
+
     private volatile Optional<String> missingDisk = Optional.empty();
 
     // Used only on the executor's thread
@@ -104,6 +111,7 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
     private boolean unanswered;
     private int silentFor; // heartbeat intervals without an answer
     private OptionalLong replaces; // epoch of the registration that this process replaces
+    private boolean awaitsDirectory;
     private boolean leaving;
     private boolean ending;
 
@@ -164,11 +172,30 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
         silentFor = unanswered && stream != null ? silentFor + 1 : 0;
         if (silentFor > SILENT_HEARTBEATS) {
             silentFor = 0;
-            Status silence = Status.UNAVAILABLE.withDescription("it does not answer");
-            stream.onError(silence.asException());
-            generation++; // drops late answers
-            broke(connectedTo, silence.asException());
+            reconnect("it does not answer");
         }
+    }
+
+    private void reconnect(String why) {
+        Status status = Status.UNAVAILABLE.withDescription(why);
+        stream.onError(status.asException());
+        generation++; // drops late answers
+        broke(connectedTo, status.asException());
+    }
+
+    /**
+     * Asks the controllers to bring the offline directory back (P18). They do so with a new
+     * registration, whose epoch this session stores in the directory. The caller must open no log
+     * before that.
+     */
+    public void awaitDirectory() {
+        executor.execute(
+                () -> {
+                    awaitsDirectory = true;
+                    if (stream != null) {
+                        reconnect("this broker asks for its offline directory to be brought back");
+                    }
+                });
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // failures are logged here
@@ -352,6 +379,9 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
                         .setMinFeatureLevel(FeatureLevel.MIN)
                         .setMaxFeatureLevel(FeatureLevel.MAX)
                         .setSoftwareVersion(identity.softwareVersion())
+                        .setAwaitsDirectory(awaitsDirectory)
+                        .setMaxBrokerReplicas(identity.limits().broker())
+                        .setMaxClusterReplicas(identity.limits().cluster())
                         .setReplacesBrokerEpoch(replaces.orElse(0));
         identity.endpoints()
                 .forEach(endpoint -> builder.addEndpoints(EndpointTranslator.toProto(endpoint)));
@@ -381,9 +411,13 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
             told.clear();
             LOG.info("connected to controller {}, which is active in term {}", controller, term);
         }
-        if (!registered.isDone() && !store(response)) {
+        boolean returned =
+                awaitsDirectory
+                        && response.getBrokerEpoch() != directory.brokerEpoch().orElseThrow();
+        if ((returned || !registered.isDone()) && !store(response)) {
             return;
         }
+        awaitsDirectory &= !returned;
         if (fenced && !response.getFenced()) {
             unfencedIndex = response.getCommitIndex();
         }
@@ -394,7 +428,7 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
             mayStop.complete(null);
         } else if (!questions.isEmpty()) {
             beat();
-        } else if (leaving || (fenced && health.get().recovered())) {
+        } else if (leaving || (fenced && health.get().mayServe())) {
             // The broker waits until it may stop or is unfenced, so it reports its state sooner.
             later(IMPATIENCE, this::beat);
         }
@@ -533,6 +567,7 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
                         .setRecovered(now.recovered())
                         .setApplying(now.applying())
                         .setReadOnly(now.readOnly())
+                        .setDiskHung(now.diskHung())
                         .setShuttingDown(leaving);
         now.slowDirectories()
                 .forEach(id -> heartbeat.addSlowDirectoryIds(DirectoryIdTranslator.toProto(id)));

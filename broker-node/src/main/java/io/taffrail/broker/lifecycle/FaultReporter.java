@@ -64,6 +64,7 @@ public final class FaultReporter implements ReplicaFaults {
     private final AtomicLong fullDiskMetAt;
     private volatile long brokerEpoch;
     private volatile boolean directoryOffline;
+    private volatile OptionalLong hungSince = OptionalLong.empty();
     private volatile OptionalLong slowSince = OptionalLong.empty();
 
     /**
@@ -99,11 +100,22 @@ public final class FaultReporter implements ReplicaFaults {
      * Returns whether a write or an fsync hangs, so that other brokers should lead meanwhile (P10).
      */
     public boolean directorySlow() {
-        OptionalLong since = slowSince;
+        return isRecent(slowSince);
+    }
+
+    /**
+     * Returns whether a write or an fsync hangs for so long that this broker should be fenced
+     * meanwhile (P10).
+     */
+    public boolean directoryHung() {
+        return isRecent(hungSince);
+    }
+
+    private boolean isRecent(OptionalLong since) {
         return since.isPresent() && clock.nanoTime() - since.getAsLong() < SLOW_FOR_NANOS;
     }
 
-    /** Returns whether a write or an fsync in the data directory failed, or hung for long (P18). */
+    /** Returns whether a write or an fsync in the data directory failed (P18). */
     public boolean directoryOffline() {
         return directoryOffline;
     }
@@ -178,13 +190,15 @@ public final class FaultReporter implements ReplicaFaults {
                     duration);
         }
         slowSince = OptionalLong.of(clock.nanoTime());
-        if (duration.compareTo(HUNG) >= 0 && !directoryOffline) {
-            directoryOffline = true;
-            LOG.error(
-                    "the disk with the log of {} has not answered for {}; it counts as failed"
-                            + " until this node is restarted",
-                    partition,
-                    duration);
+        if (duration.compareTo(HUNG) >= 0) {
+            if (!directoryHung()) {
+                LOG.error(
+                        "the disk with the log of {} has not answered for {}; this broker serves no"
+                                + " partition until the disk answers",
+                        partition,
+                        duration);
+            }
+            hungSince = slowSince;
         }
     }
 

@@ -114,24 +114,17 @@ public final class Broker implements AutoCloseable {
      */
     @SuppressWarnings("FutureReturnValueIgnored") // it runs until the threads are stopped
     public void join(Consumer<Boolean> onReady) {
-        setting.threads().upkeep().execute(membership.disk()::look);
         setting.threads()
                 .upkeep()
-                .scheduleWithFixedDelay(() -> lookAgain(onReady), 100, 1000, TimeUnit.MILLISECONDS);
+                .scheduleWithFixedDelay(membership.disk()::look, 0, 1, TimeUnit.SECONDS);
+        setting.threads()
+                .timer() // the upkeep's thread hangs with the disk
+                .scheduleWithFixedDelay(
+                        () -> onReady.accept(notReadyReasons().isEmpty()),
+                        100,
+                        1000,
+                        TimeUnit.MILLISECONDS);
         membership.join();
-    }
-
-    /**
-     * Checks the disk and the readiness. Throws nothing, because an executor does not repeat a task
-     * that threw.
-     */
-    private void lookAgain(Consumer<Boolean> onReady) {
-        try {
-            membership.disk().look();
-            onReady.accept(notReadyReasons().isEmpty());
-        } catch (RuntimeException | Error e) {
-            LOG.error("could not check the disk and the readiness of this broker; trying again", e);
-        }
     }
 
     /**

@@ -64,12 +64,18 @@ final class DataDirectoryWatch implements DirectoryReport {
 
     @Override
     public List<Directory> directories() {
-        return List.of(seen);
+        return List.of(latest());
     }
 
-    /** Returns the result of the last check. */
+    /**
+     * Returns the result of the last check with the present faults, because a check hangs with the
+     * disk.
+     */
     Directory latest() {
-        return seen;
+        if (faults.directoryOffline()) {
+            return seen.with(Use.OFFLINE);
+        }
+        return faults.directorySlow() ? seen.with(Use.SLOW) : seen;
     }
 
     /** Returns whether appends are refused because the free space is below the reserve (P10). */

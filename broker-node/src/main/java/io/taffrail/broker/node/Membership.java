@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import io.taffrail.broker.admin.DiskProblem;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.Role;
 import io.taffrail.broker.lifecycle.BrokerIdentity;
 import io.taffrail.broker.lifecycle.BrokerSession;
 import io.taffrail.broker.metadata.MetadataFollower;
 import io.taffrail.broker.replication.Replicas;
+import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.MetadataChange;
@@ -14,6 +16,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -75,7 +78,8 @@ final class Membership {
                         session,
                         held.faults(),
                         held.replicas().counts(),
-                        this::lacksController);
+                        this::lacksController,
+                        this::diskProblem);
         disk =
                 new DataDirectoryWatch(
                         setting.environment().files(),
@@ -97,6 +101,15 @@ final class Membership {
                         setting.threads().metadata());
     }
 
+    private Optional<String> diskProblem() {
+        MetadataImage image = links.cluster().image();
+        return DiskProblem.found(disk)
+                .or(
+                        () ->
+                                image.broker(setting.brokerId())
+                                        .flatMap(broker -> DiskProblem.recorded(broker, image)));
+    }
+
     private boolean lacksController() {
         return !setting.config().has(Role.CONTROLLER)
                 && links.controllers().ids().contains(setting.brokerId());
@@ -113,7 +126,8 @@ final class Membership {
                                 Endpoint.Kind.API,
                                 config.listen().advertised(setting.listen().port()))),
                 config.rack(),
-                SoftwareVersion.text());
+                SoftwareVersion.text(),
+                config.replication().limits());
     }
 
     private BrokerSession.Health health() {
@@ -122,6 +136,7 @@ final class Membership {
                 readiness.isRecovered(),
                 follower.isApplying(),
                 disk.readOnly(),
+                held.faults().directoryHung(),
                 held.faults().directorySlow() ? directory : List.of(),
                 held.faults().directoryOffline() ? directory : List.of(),
                 held.fetchers().unreachableLeaders());
@@ -139,13 +154,41 @@ final class Membership {
     /** Applies metadata to the replicas of this broker. */
     private final class ReplicasFollow implements MetadataFollower.Effect {
         private final Replicas replicas = held.replicas();
+        private boolean opened; // an image was applied to the replicas
+        private boolean awaitsDirectory;
+
+        /**
+         * Returns whether the logs may be opened. An offline directory must first come back under a
+         * new registration. The images in between would have its logs set aside (P18).
+         */
+        private boolean mayOpen(MetadataImage image) {
+            Optional<BrokerEntry> self = image.broker(setting.brokerId());
+            boolean offline =
+                    self.filter(broker -> !broker.online(setting.directory().directoryId()))
+                            .isPresent();
+            long storedEpoch = setting.directory().brokerEpoch().orElseThrow();
+            if (offline && !awaitsDirectory) {
+                awaitsDirectory = true;
+                session.awaitDirectory();
+            } else if (awaitsDirectory
+                    && !offline
+                    && self.filter(broker -> broker.brokerEpoch() == storedEpoch).isPresent()) {
+                awaitsDirectory = false;
+                LOG.info("the data directory is online again; verifying its logs");
+                useEpoch(storedEpoch);
+            }
+            return !awaitsDirectory;
+        }
 
         @Override
         public void applyImage(MetadataImage image) throws IOException {
             setting.directory().storeFeatureLevel(image.featureLevel());
             throttle(image);
-            replicas.applyImage(image);
-            lookWhetherInEffect();
+            opened = opened || mayOpen(image);
+            if (opened) {
+                replicas.applyImage(image);
+                lookWhetherInEffect();
+            }
         }
 
         private void lookWhetherInEffect() {
@@ -162,6 +205,10 @@ final class Membership {
         @Override
         public void applyChanges(MetadataImage image, List<MetadataChange> changes)
                 throws IOException {
+            if (!opened) {
+                applyImage(image);
+                return;
+            }
             setting.directory().storeFeatureLevel(image.featureLevel());
             throttle(image);
             replicas.applyChanges(image, changes);
@@ -169,11 +216,15 @@ final class Membership {
 
         @Override
         public boolean isComplete() {
-            return replicas.isComplete();
+            return !awaitsDirectory && replicas.isComplete();
         }
 
         @Override
         public void complete() throws IOException {
+            if (awaitsDirectory) {
+                applyImage(links.cluster().image());
+                return;
+            }
             replicas.complete();
             lookWhetherInEffect();
         }
@@ -195,10 +246,14 @@ final class Membership {
                 links.cluster().clusterId(),
                 setting.brokerId(),
                 registered);
-        brokerEpoch.set(registered);
-        held.faults().registered(registered);
+        useEpoch(registered);
         follower.start(registered);
         lookForControllers(session.answers());
+    }
+
+    private void useEpoch(long epoch) {
+        brokerEpoch.set(epoch);
+        held.faults().registered(epoch);
     }
 
     /**

@@ -8,11 +8,13 @@ import io.taffrail.broker.replication.ReplicaCounts;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
- * Readiness of a broker. It is ready when the controllers count it as alive, its logs are open, and
- * all its replicas have been in sync once since the start. Because of the last condition, a rolling
- * restart can continue with the next broker as soon as this one is ready. Thread-safe.
+ * Readiness of a broker. It is ready when the controllers count it as alive, its disk works, its
+ * logs are open, and all its replicas have been in sync once since the start. Because of the last
+ * condition, a rolling restart can continue with the next broker as soon as this one is ready.
+ * Thread-safe.
  */
 final class Readiness {
     private final ClusterState cluster;
@@ -20,6 +22,7 @@ final class Readiness {
     private final FaultReporter faults;
     private final ReplicaCounts replicas;
     private final BooleanSupplier lacksController;
+    private final Supplier<Optional<String>> diskProblem;
     private volatile boolean inEffect; // the first image since the registration is applied
     private volatile boolean wasInSync; // all replicas, once since the start
     private volatile boolean stopping;
@@ -27,18 +30,21 @@ final class Readiness {
     /**
      * @param lacksController returns whether the controllers' group has this node as a member, but
      *     the node does not have the role controller
+     * @param diskProblem returns the reason if the disk hangs or the directory is offline
      */
     Readiness(
             ClusterState cluster,
             BrokerSession session,
             FaultReporter faults,
             ReplicaCounts replicas,
-            BooleanSupplier lacksController) {
+            BooleanSupplier lacksController,
+            Supplier<Optional<String>> diskProblem) {
         this.cluster = cluster;
         this.session = session;
         this.faults = faults;
         this.replicas = replicas;
         this.lacksController = lacksController;
+        this.diskProblem = diskProblem;
     }
 
     /** Called when an image is completely applied. Returns whether it is the first one. */
@@ -75,6 +81,10 @@ final class Readiness {
             return session.missingDisk()
                     .or(() -> Optional.of("the broker is not registered with a controller yet"));
         }
+        Optional<String> disk = diskProblem.get();
+        if (disk.isPresent()) {
+            return disk;
+        }
         if (!inEffect) {
             return Optional.of("the logs are being opened");
         }
@@ -88,7 +98,10 @@ final class Readiness {
         if (cluster.image().version().index() < session.unfencedIndex()) {
             return Optional.of("waiting for metadata about the partitions that this broker leads");
         }
-        return (wasInSync ? Optional.<String>empty() : notInSync()).or(this::missingVote);
+        return (wasInSync
+                        ? Optional.<String>empty()
+                        : replicas.openingFailure().or(this::notInSync))
+                .or(this::missingVote);
     }
 
     /**

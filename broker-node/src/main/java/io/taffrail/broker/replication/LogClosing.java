@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import static java.util.concurrent.CompletableFuture.runAsync;
 
+import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.PartitionLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -45,7 +46,13 @@ final class LogClosing {
     private static void close(PartitionLog log, Map<String, Long> ends) {
         try {
             log.close();
-            ends.put(log.directory().getFileName().toString(), log.logEndOffset());
+            // The two differ if the log has failed. Records that it never acknowledged are not
+            // lost.
+            long end =
+                    log.config().flush() == FlushPolicy.COMMIT
+                            ? log.durableEndOffset()
+                            : log.logEndOffset();
+            ends.put(log.directory().getFileName().toString(), end);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

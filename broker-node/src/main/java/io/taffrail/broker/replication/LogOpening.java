@@ -37,7 +37,9 @@ final class LogOpening {
         TopicPartition partition = replica.partition();
         try {
             if (logs.isLost(
-                    partition, replica.entry().replicaOn(environment.brokerId()).orElseThrow())) {
+                    partition,
+                    replica.entry(),
+                    replica.entry().replicaOn(environment.brokerId()).orElseThrow())) {
                 LOG.error("{}: the log is lost, because its directory is missing", partition);
                 replica.failed("its directory is missing: the disk was replaced or emptied");
                 replica.report(ReplicaFault.LOST);

@@ -5,6 +5,7 @@ import io.taffrail.logstore.PartitionLog;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -55,6 +56,21 @@ public final class ReplicaCounts {
     /** Returns the number of logs that are damaged, or could not be opened. */
     public int offline() {
         return count(replica -> replica.log().isEmpty() || !replica.log().get().damage().isEmpty());
+    }
+
+    /**
+     * Returns the error of a log that could not be opened although it is neither damaged nor lost.
+     */
+    public Optional<String> openingFailure() {
+        return replicas.all().stream()
+                .filter(replica -> replica.log().isEmpty() && !replica.reported())
+                .flatMap(
+                        replica ->
+                                replica
+                                        .unavailable()
+                                        .map(why -> replica.partition() + ": " + why)
+                                        .stream())
+                .findFirst();
     }
 
     private int count(Predicate<LocalReplica> which) {

@@ -14,7 +14,9 @@ import io.taffrail.logstore.recovery.CleanMark;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataVersion;
+import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
+import io.taffrail.model.cluster.StandIn;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -91,10 +93,12 @@ public final class ReplicaLogs {
      * Returns whether the replica was here when this broker last stopped, and its directory is
      * gone. An empty log in its place would be taken for the complete one (P4).
      */
-    boolean isLost(TopicPartition partition, ReplicaEntry replica) throws IOException {
+    boolean isLost(TopicPartition partition, PartitionEntry entry, ReplicaEntry replica)
+            throws IOException {
         return !files.exists(pathOf(partition))
                 && !directory.restoreStray(partition.directoryName())
-                && replica.placedIndex() <= appliedAtStart.index();
+                && (replica.placedIndex() <= appliedAtStart.index()
+                        || StandIn.replacedLastMember(entry, replica));
     }
 
     /**

@@ -36,8 +36,9 @@ public final class DataDirectory implements AutoCloseable {
     private final Optional<String> diskAttachment;
     private final boolean sameBoot;
     private final StrayLogs strays;
-    private NodeProperties properties;
-    private BrokerState state;
+    // Written under the lock, but read without it, because a write may hang (P10).
+    private volatile NodeProperties properties;
+    private volatile BrokerState state;
 
     private DataDirectory(
             FileSystem files, Path path, int nodeId, Machine machine, Clock clock, Closeable lock)
@@ -112,7 +113,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Returns the id that the directory got when it was formatted. */
-    public synchronized DirectoryId directoryId() {
+    public DirectoryId directoryId() {
         return properties.directoryId();
     }
 
@@ -140,7 +141,7 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Returns the id of the cluster that this node joined, or empty if it has not joined one yet.
      */
-    public synchronized Optional<String> clusterId() {
+    public Optional<String> clusterId() {
         return properties.clusterId();
     }
 
@@ -185,7 +186,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Returns the broker epoch of the last registration (P2), or empty before the first. */
-    public synchronized OptionalLong brokerEpoch() {
+    public OptionalLong brokerEpoch() {
         return state.epoch();
     }
 
@@ -215,7 +216,7 @@ public final class DataDirectory implements AutoCloseable {
      * Returns the newest metadata for which the directories of all replicas exist (P4). After a
      * start, no older image may be accepted.
      */
-    public synchronized MetadataVersion appliedMetadata() {
+    public MetadataVersion appliedMetadata() {
         return state.appliedMetadata();
     }
 

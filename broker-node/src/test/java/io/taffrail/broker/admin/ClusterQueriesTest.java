@@ -33,6 +33,7 @@ import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,6 +88,20 @@ class ClusterQueriesTest {
     @AfterEach
     void stop() {
         api.close();
+    }
+
+    @Test
+    void namesAnOfflineDirectory() throws Exception {
+        BrokerEntry broker = SampleCluster.broker(2);
+        BrokerEntry failed = broker.withOffline(Set.of(broker.directories().get(0).id()));
+        try (ApiFixture other =
+                new ApiFixture(SampleCluster.after(image(), new BrokerChanged(failed)))) {
+            var cluster =
+                    AdminServiceGrpc.newBlockingStub(other.channel())
+                            .describeCluster(DescribeClusterRequest.getDefaultInstance());
+            assertThat(cluster.getBrokers(0).getDiskProblem()).isEmpty();
+            assertThat(cluster.getBrokers(1).getDiskProblem()).contains("offline", "restart");
+        }
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.cluster.ReplicaLimits;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class BrokerSessionTest {
     private static final BrokerSession.Health HEALTH =
-            new BrokerSession.Health(false, false, false, List.of(), List.of(), Set.of());
+            new BrokerSession.Health(false, false, false, false, List.of(), List.of(), Set.of());
 
     private final BlockingQueue<SessionRequest> heartbeats = new LinkedBlockingQueue<>();
     private final BlockingQueue<StreamObserver<SessionResponse>> ended =
@@ -95,7 +96,12 @@ class BrokerSessionTest {
                 BrokerSession session =
                         new BrokerSession(
                                 new BrokerIdentity(
-                                        1, new UUID(1, 2), List.of(), Optional.empty(), "test"),
+                                        1,
+                                        new UUID(1, 2),
+                                        List.of(),
+                                        Optional.empty(),
+                                        "test",
+                                        new ReplicaLimits(100, 100)),
                                 directory,
                                 channels,
                                 new ClusterState(executor, OptionalInt::empty),

@@ -16,6 +16,7 @@ import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.cluster.ReplicaLimits;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -95,13 +96,18 @@ class MissingDiskTest {
         session =
                 new BrokerSession(
                         new BrokerIdentity(
-                                3, UUID.randomUUID(), List.of(), Optional.empty(), "test"),
+                                3,
+                                UUID.randomUUID(),
+                                List.of(),
+                                Optional.empty(),
+                                "test",
+                                new ReplicaLimits(100, 100)),
                         directory,
                         channels,
                         new ClusterState(thread, OptionalInt::empty),
                         () ->
                                 new BrokerSession.Health(
-                                        false, false, false, List.of(), List.of(), Set.of()),
+                                        false, false, false, false, List.of(), List.of(), Set.of()),
                         death::complete,
                         thread,
                         Duration.ofMillis(100));

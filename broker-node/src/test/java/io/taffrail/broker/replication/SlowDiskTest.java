@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.broker.lifecycle.FaultReporter;
 import io.taffrail.broker.metadata.ControllerChannels;
@@ -10,6 +11,7 @@ import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.SimulatedMachine;
 import io.taffrail.broker.testing.TestReplicas;
+import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RetentionClock;
@@ -17,6 +19,7 @@ import io.taffrail.model.Acks;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
@@ -32,6 +35,7 @@ import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.SimulatedProcess;
 import io.taffrail.testsupport.SimulatedScheduler;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -42,6 +46,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -165,16 +170,7 @@ class SlowDiskTest {
                     }
                 });
         PartitionLeader leader = replicas.leader(TOPIC, 0).orElseThrow();
-        RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
-        batch.append(1000, null, "a".getBytes(UTF_8), List.of());
-        assertThat(
-                        leader.submit(
-                                        List.of(batch.build()),
-                                        OptionalLong.empty(),
-                                        Acks.ALL,
-                                        LOOK,
-                                        () -> true)
-                                .join())
+assertThat(leader.submit(List.of(batch()), OptionalLong.empty(), Acks.ALL, LOOK, () -> true).join())
                 .isInstanceOf(AppendTicket.Accepted.class);
         assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
     }
@@ -212,12 +208,57 @@ class SlowDiskTest {
     }
 
     @Test
-    void p10AWriteThatHangsForThirtySecondsTakesTheDirectoryOffline() throws Exception {
+    void p10AWriteThatHangsForThirtySecondsFencesTheBrokerUntilItIsThrough() throws Exception {
         appendAndHang();
         pass(28);
         assertThat(faults.directorySlow()).isTrue();
-        assertThat(faults.directoryOffline()).as("after 28 s").isFalse();
+        assertThat(faults.directoryHung()).as("after 28 s").isFalse();
         pass(3);
-        assertThat(faults.directoryOffline()).as("after 31 s").isTrue();
+        assertThat(faults.directoryHung()).as("after 31 s").isTrue();
+
+        released.countDown();
+        replicas.log(TOPIC, 0).orElseThrow().whenDurable(1).get(30, TimeUnit.SECONDS);
+        pass(4);
+        assertThat(faults.directoryHung()).isFalse();
+        assertThat(faults.directoryOffline()).isFalse();
+    }
+
+    @Test
+    void p10AWriteOfASmallFileThatHangsCountsToo() throws Exception {
+        disk.onBeforeWrite(
+                path -> {
+                    if (path.toString().contains("leader-epochs")) {
+                        hangs.countDown();
+                        awaitRelease();
+                    }
+                });
+        PartitionLog log = replicas.log(TOPIC, 0).orElseThrow();
+        Future<?> append = fsyncs.submit(() -> log.appendAsLeader(batch(), 1));
+        assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
+
+        pass(6);
+
+        assertThat(faults.directorySlow()).isTrue();
+        released.countDown();
+        append.get();
+    }
+
+    @Test
+    void p18AStopAfterAFailedFsyncClaimsOnlyDurableRecords() throws Exception {
+        PartitionLog log = replicas.log(TOPIC, 0).orElseThrow();
+        assertThat(log.appendAsLeader(batch(), 0)).isInstanceOf(AppendResult.Appended.class);
+        disk.onBeforeForce(
+                path -> {
+                    throw new IOException("Input/output error");
+                });
+        assertThatThrownBy(log::flush).isInstanceOf(IOException.class);
+
+        assertThat(replicas.close().orElseThrow().values()).containsExactly(0L);
+    }
+
+    private static ProducedBatch batch() {
+        RecordBatchBuilder made = new RecordBatchBuilder(Compression.NONE);
+        made.append(1000, null, "a".getBytes(UTF_8), List.of());
+        return made.build();
     }
 }

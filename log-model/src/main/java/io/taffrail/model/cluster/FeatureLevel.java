@@ -28,6 +28,9 @@ public final class FeatureLevel {
     /** Level at which groups store the principals of owners and the names of their topics. */
     public static final int GROUP_NAMES = 3;
 
+    /** Level at which the registration of a new process brings its offline directory back (P18). */
+    public static final int DIRECTORY_RETURN = 3;
+
     /** Highest level that this software supports. */
     public static final int MAX = 3;
 

@@ -9,6 +9,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -214,7 +215,10 @@ final class RegisterDecision {
                 command.endpoints(),
                 command.rack(),
                 command.directories().stream()
-                        .map(claim -> new BrokerEntry.Directory(claim.id(), wasOffline(claim.id())))
+                        .map(
+                                claim ->
+                                        new BrokerEntry.Directory(
+                                                claim.id(), staysOffline(claim.id())))
                         .toList(),
                 command.minFeatureLevel(),
                 command.maxFeatureLevel(),
@@ -227,9 +231,13 @@ final class RegisterDecision {
     }
 
     /**
-     * Returns whether the directory had failed before. A failed directory stays offline across
-     * restarts (P18).
+     * Returns whether a failed directory stays offline. It need not, because the new process is
+     * fenced until it has recovered every log (P18). For lower levels, see {@link DirectoryReturn}.
      */
+    private boolean staysOffline(DirectoryId directory) {
+        return wasOffline(directory) && !draft.supports(FeatureLevel.DIRECTORY_RETURN);
+    }
+
     private boolean wasOffline(DirectoryId directory) {
         List<BrokerEntry.Directory> known = before.map(BrokerEntry::directories).orElse(List.of());
         return known.contains(new BrokerEntry.Directory(directory, true));
@@ -252,7 +260,8 @@ final class RegisterDecision {
                     if (isOldCopy(claim)) {
                         change.dropClaim(command.brokerId());
                         change.fault(command.brokerId(), ReplicaFault.LOST);
-                    } else if (lostNothing(claim, draft.rules(topic), replica)) {
+                    } else if (lostNothing(claim, draft.rules(topic), replica)
+                            && !yieldsAfterFailure(draft.rules(topic), partition, replica)) {
                         change.leaveIsr(command.brokerId());
                     } else {
                         change.dropClaim(command.brokerId());
@@ -311,6 +320,18 @@ final class RegisterDecision {
                 lastEpoch.isPresent() && claim.cleanShutdownEpoch().equals(lastEpoch); // P3
         boolean acknowledgedIsOnDisk = rules.flushOnCommit() && replica.flushProven();
         return stoppedCleanly || claim.sameBoot() || acknowledgedIsOnDisk; // P21
+    }
+
+    /**
+     * Returns whether a replica leaves the ELR to other members, because its failed disk may have
+     * dropped records that it acknowledged without an fsync (P18).
+     */
+    private boolean yieldsAfterFailure(
+            TopicRules rules, PartitionEntry partition, ReplicaEntry replica) {
+        return draft.supports(FeatureLevel.DIRECTORY_RETURN)
+                && wasOffline(replica.directoryId())
+                && !(rules.flushOnCommit() && replica.flushProven())
+                && partition.isr().size() + partition.elr().size() > 1;
     }
 
     private Optional<DirectoryClaim> claim(DirectoryId directory) {

@@ -5,6 +5,7 @@ import io.taffrail.api.DirectoryIdTranslator;
 import io.taffrail.api.internal.v1.Heartbeat;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.DirectoryReturn;
 import io.taffrail.controller.decide.ShutdownDecision;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
@@ -23,6 +24,7 @@ final class HeartbeatJudge {
     private static final long SHUTDOWN_PATIENCE = Duration.ofSeconds(10).toNanos();
 
     private OptionalLong askedToStopAt = OptionalLong.empty();
+    private boolean mayAwaitElection = true;
 
     /**
      * Returns the commands that one heartbeat causes.
@@ -50,12 +52,21 @@ final class HeartbeatJudge {
             }
         } else if (broker.fenced() && isReady(broker, heartbeat) && mayUnfence) {
             commands.add(new Command.UnfenceBroker(broker.brokerId(), broker.brokerEpoch(), term));
+        } else if (!broker.fenced() && heartbeat.getDiskHung()) {
+            commands.add(new Command.FenceBroker(broker.brokerId(), broker.brokerEpoch(), term));
+        } else if (mayAwaitElection
+                && broker.active()
+                && heartbeat.getRecovered()
+                && commands.isEmpty()) {
+            DirectoryReturn.election(state.image(), broker).ifPresent(commands::add);
+            mayAwaitElection = !commands.isEmpty(); // the search visits every partition
         }
         return commands;
     }
 
     private static boolean isReady(BrokerEntry broker, Heartbeat heartbeat) {
         return heartbeat.getRecovered()
+                && !heartbeat.getDiskHung()
                 && heartbeat.getApplied().getIndex() >= broker.brokerEpoch();
     }
 

@@ -5,9 +5,12 @@ import com.google.protobuf.Duration;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.QuorumPeer;
 import io.taffrail.api.v1.QuorumRole;
+import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumMember;
+import io.taffrail.model.cluster.BrokerEntry;
 import java.util.Comparator;
+import java.util.List;
 
 /** Description of the Raft group as its leader sees it. */
 final class QuorumReport {
@@ -33,7 +36,15 @@ final class QuorumReport {
                 .sorted(Comparator.comparingInt(peer -> peer.name().nodeId()))
                 .map(peer -> describe(peer, lastLogIndex))
                 .forEach(response::addPeers);
-        return response.build();
+        return response.addAllSlowDiskBrokerIds(slowBrokers(quorum.state())).build();
+    }
+
+    private static List<Integer> slowBrokers(ControllerState state) {
+        return state.image().brokers().stream()
+                .filter(broker -> state.ledger().slow().stream().anyMatch(broker::online))
+                .map(BrokerEntry::brokerId)
+                .sorted()
+                .toList();
     }
 
     private QuorumPeer describe(QuorumMember peer, long lastLogIndex) {

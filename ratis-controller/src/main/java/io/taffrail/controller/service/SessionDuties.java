@@ -59,6 +59,7 @@ final class SessionDuties {
     private final Executor probes;
     private final PortProbe probe;
     private final boolean replaceLostDisks;
+    private final ReturningDirectories returning;
     private final Map<Integer, SessionStream> streams = new HashMap<>();
     private final Set<Integer> fencing = new HashSet<>();
     private final List<Integer> awaitingLog = new ArrayList<>(); // a broker id for each request
@@ -81,6 +82,7 @@ final class SessionDuties {
         this.probes = probes;
         this.probe = probe;
         this.replaceLostDisks = replaceLostDisks;
+        this.returning = new ReturningDirectories(proposer);
     }
 
     /**
@@ -244,8 +246,10 @@ final class SessionDuties {
         Command.RegisterBroker command =
                 BrokerCommands.toModel(
                         request.toBuilder().setReplaceLostDisk(replaceLostDisks).build());
+        returning.advance(command, request.getAwaitsDirectory());
         requireNoTwin(command);
         requireDisk(command);
+        sessions.limits().report(request);
         CompletableFuture<Applied> proposed = proposer.propose(command);
         proposer.state()
                 .image()

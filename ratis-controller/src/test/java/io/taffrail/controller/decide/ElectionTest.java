@@ -285,7 +285,7 @@ class ElectionTest {
 
     /** P10, P18. */
     @Test
-    void aFailedDirectoryLosesItsLeadershipsAlsoAfterARestart() {
+    void aFailedDirectoryLosesItsLeadershipsUntilARestart() {
         history.brokers(1, 2).topic(Map.of("min.insync.replicas", "1"), 1, 2);
         history.apply(
                 new Command.ChangeBrokerState(
@@ -295,10 +295,12 @@ class ElectionTest {
                         new TreeSet<>(),
                         new TreeSet<>(List.of(History.directory(1)))));
         assertLed(OptionalInt.of(2), List.of(2), List.of());
+        assertThat(history.propose(history.proposal(history.partition(), 1, 2)).ineligible())
+                .containsExactly(1);
         history.registerAfterCleanStop(1);
         history.unfence(1);
-        Command.Proposal grow = history.proposal(history.partition(), 1, 2);
-        assertThat(history.propose(grow).ineligible()).containsExactly(1);
+        assertThat(history.propose(history.proposal(history.partition(), 1, 2)).refusal())
+                .isEmpty();
     }
 
     /** P11. */

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
+import java.util.List;
+import java.util.Optional;
+
+/** Explanations for operators of a disk that hangs or has failed (P10, P18). */
+public final class DiskProblem {
+    private static final String SLOW =
+            "the disk does not answer: a write or an fsync hangs. The broker continues by itself"
+                    + " when the disk answers";
+    private static final String FAILED =
+            "the data directory is offline because its disk failed. Check the disk and restart the"
+                    + " node, which then verifies its logs";
+    private static final String BEFORE_FINALIZING =
+            ". The node and the active controller must run this version or a later one. If the"
+                    + " directory still stays offline, run 'taffrail cluster finalize' and restart"
+                    + " the node again";
+
+    private DiskProblem() {}
+
+    /** Returns the problem that this broker has found in its own directories. */
+    public static Optional<String> found(DirectoryReport report) {
+        List<DirectoryReport.Use> uses =
+                report.directories().stream().map(DirectoryReport.Directory::use).toList();
+        if (uses.contains(DirectoryReport.Use.OFFLINE)) {
+            return Optional.of(FAILED);
+        }
+        return uses.contains(DirectoryReport.Use.SLOW) ? Optional.of(SLOW) : Optional.empty();
+    }
+
+    /** Returns the problem that the metadata records for a broker. */
+    public static Optional<String> recorded(BrokerEntry broker, MetadataImage image) {
+        if (broker.directories().stream().noneMatch(BrokerEntry.Directory::offline)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                image.featureLevel() < FeatureLevel.DIRECTORY_RETURN
+                        ? FAILED + BEFORE_FINALIZING
+                        : FAILED);
+    }
+}
