@@ -16,6 +16,9 @@ import java.util.Optional;
 /** Problems of a cluster as sentences, the most serious first. */
 public final class Ailments {
     private static final Duration SILENCE = Duration.ofSeconds(10);
+    private static final String SLOW_DISK =
+            "its last report says that a write or an fsync hangs. A running broker continues by"
+                    + " itself when its disk answers";
 
     private final List<String> found = new ArrayList<>();
 
@@ -38,7 +41,9 @@ public final class Ailments {
                     "no broker has joined the cluster yet: it is probably still starting");
         }
         ailments.addPartitions(cluster.health());
-        cluster.brokers().forEach(ailments::addBroker);
+        List<Integer> slow = quorum.map(QuorumDescription::slowDiskBrokerIds).orElse(List.of());
+        cluster.brokers()
+                .forEach(broker -> ailments.addBroker(broker, slow.contains(broker.brokerId())));
         quorum.ifPresent(ailments::addSharedNodeIds);
         ailments.addControllers(cluster.controllerIds(), quorum);
         return List.copyOf(ailments.found);
@@ -78,7 +83,13 @@ public final class Ailments {
         }
     }
 
-    private void addBroker(BrokerSummary broker) {
+    private void addBroker(BrokerSummary broker, boolean slowDisk) {
+        if (slowDisk || !broker.diskProblem().isEmpty()) {
+            String problem = broker.diskProblem().isEmpty() ? SLOW_DISK : broker.diskProblem();
+            String fenced = broker.state() == State.FENCED ? " is fenced" : "";
+            found.add("broker " + broker.brokerId() + fenced + ": " + problem);
+            return; // the rest follows from it
+        }
         if (broker.state() == State.FENCED) {
             found.add(
                     "broker "

@@ -50,6 +50,42 @@ class AilmentsTest {
     }
 
     @Test
+    void anOfflineDirectoryIsNamedInsteadOfCatchingUp() {
+        BrokerSummary failed =
+                new BrokerSummary(
+                        4,
+                        1,
+                        "h:1",
+                        "",
+                        State.ACTIVE,
+                        false,
+                        false,
+                        3,
+                        false,
+                        "",
+                        "the data directory is offline");
+        assertThat(ailments(OptionalInt.of(0), WELL, failed))
+                .containsExactly("broker 4: the data directory is offline");
+    }
+
+    @Test
+    void aDiskThatHangsOnAnotherBrokerIsNamed() {
+        QuorumDescription quorum =
+                new QuorumDescription(
+                        1, 0, 1, 1, 1, OptionalLong.empty(), List.of(), List.of(), List.of(4));
+        assertThat(
+                        ailments(
+                                OptionalInt.of(0),
+                                List.of(0),
+                                Optional.of(quorum),
+                                WELL,
+                                broker(State.FENCED, false)))
+                .singleElement()
+                .asString()
+                .contains("broker 4 is fenced", "an fsync hangs");
+    }
+
+    @Test
     void aClusterThatLacksNothingIsHealthy() {
         assertThat(ailments(OptionalInt.of(0), WELL, broker(State.ACTIVE, false))).isEmpty();
     }

@@ -17,6 +17,8 @@ package io.taffrail.client.admin;
  *     replicas, and gets no new ones; always false in a {@link ClusterEvent}
  * @param removalObstacle why the node must not be removed yet; empty if it is safe, or if the
  *     cluster runs a version that does not report it
+ * @param diskProblem cause and remedy if the data directory is offline, or if this is the answering
+ *     broker and its disk hangs; otherwise empty
  */
 public record BrokerSummary(
         int brokerId,
@@ -28,7 +30,35 @@ public record BrokerSummary(
         boolean decommissioning,
         int outOfSyncReplicaCount,
         boolean safeToRemove,
-        String removalObstacle) {
+        String removalObstacle,
+        String diskProblem) {
+
+    /** Creates a summary of a broker whose disk works. */
+    public BrokerSummary(
+            int brokerId,
+            long brokerEpoch,
+            String address,
+            String rack,
+            State state,
+            boolean readOnly,
+            boolean decommissioning,
+            int outOfSyncReplicaCount,
+            boolean safeToRemove,
+            String removalObstacle) {
+        this(
+                brokerId,
+                brokerEpoch,
+                address,
+                rack,
+                state,
+                readOnly,
+                decommissioning,
+                outOfSyncReplicaCount,
+                safeToRemove,
+                removalObstacle,
+                "");
+    }
+
     /** Creates a summary of a broker whose replicas are all in sync. */
     public BrokerSummary(
             int brokerId,

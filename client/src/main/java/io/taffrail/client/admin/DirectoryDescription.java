@@ -26,7 +26,7 @@ public record DirectoryDescription(
         UNKNOWN,
         /** In use. */
         ONLINE,
-        /** Not in use, because a write or an fsync failed or hung. */
+        /** Not in use, because a write or an fsync failed. */
         OFFLINE,
         /** Accepts no appends, because the free space is down to the reserve. */
         READ_ONLY

@@ -11,6 +11,7 @@ import java.util.OptionalLong;
  * @param snapshotIndex log index of the leader's newest snapshot; empty if there is none yet
  * @param peers all members including the leader, ordered by node id
  * @param sharedNodeIds node ids that were recently used by two running nodes
+ * @param slowDiskBrokerIds brokers that have reported that a write or an fsync hangs
  */
 public record QuorumDescription(
         long term,
@@ -20,10 +21,34 @@ public record QuorumDescription(
         long appliedIndex,
         OptionalLong snapshotIndex,
         List<QuorumPeer> peers,
-        List<SharedNodeId> sharedNodeIds) {
+        List<SharedNodeId> sharedNodeIds,
+        List<Integer> slowDiskBrokerIds) {
     public QuorumDescription {
         peers = List.copyOf(peers);
         sharedNodeIds = List.copyOf(sharedNodeIds);
+        slowDiskBrokerIds = List.copyOf(slowDiskBrokerIds);
+    }
+
+    /** Creates a description of controllers that know of no slow disk. */
+    public QuorumDescription(
+            long term,
+            int leaderId,
+            long lastLogIndex,
+            long commitIndex,
+            long appliedIndex,
+            OptionalLong snapshotIndex,
+            List<QuorumPeer> peers,
+            List<SharedNodeId> sharedNodeIds) {
+        this(
+                term,
+                leaderId,
+                lastLogIndex,
+                commitIndex,
+                appliedIndex,
+                snapshotIndex,
+                peers,
+                sharedNodeIds,
+                List.of());
     }
 
     /** Creates a description of controllers whose nodes all have their own ids. */

@@ -65,7 +65,8 @@ final class ClusterValues {
                 broker.getDecommissioning(),
                 broker.getOutOfSyncReplicaCount(),
                 broker.getSafeToRemove(),
-                broker.getRemovalObstacle());
+                broker.getRemovalObstacle(),
+                broker.getDiskProblem());
     }
 
     private static BrokerSummary.State state(io.taffrail.api.v1.BrokerState state) {
@@ -139,7 +140,8 @@ final class ClusterValues {
                         ? OptionalLong.of(quorum.getSnapshotIndex())
                         : OptionalLong.empty(),
                 quorum.getPeersList().stream().map(ClusterValues::peer).toList(),
-                quorum.getSharedNodeIdsList().stream().map(ClusterValues::shared).toList());
+                quorum.getSharedNodeIdsList().stream().map(ClusterValues::shared).toList(),
+                quorum.getSlowDiskBrokerIdsList());
     }
 
     private static SharedNodeId shared(io.taffrail.api.v1.SharedNodeId shared) {
