@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import java.time.Duration;
+import java.util.List;
+
 /** Faults of disks. Each method runs {@code happened} once its fault has taken place. */
 final class DiskHarm {
     private final SimCluster cluster;
@@ -9,6 +12,17 @@ final class DiskHarm {
     DiskHarm(SimCluster cluster, SimChance chance) {
         this.cluster = cluster;
         this.chance = chance;
+    }
+
+    void stall(Runnable happened) {
+        List<SimBroker> stalled =
+                chance.random().nextInt(4) == 0
+                        ? cluster.brokers()
+                        : List.of(chance.oneOf(cluster.brokers()));
+        Duration length = chance.aWhile();
+        Duration headStart = chance.some(Duration.ofMinutes(1));
+        stalled.forEach(broker -> broker.stall().begin(length, headStart));
+        happened.run();
     }
 
     void fill(Runnable happened) {

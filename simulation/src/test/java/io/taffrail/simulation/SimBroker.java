@@ -44,6 +44,7 @@ public final class SimBroker extends SimNode {
     private final NodeConfig config;
     private Optional<Broker> broker = Optional.empty();
     private boolean ready;
+    private final DiskStall stall = new DiskStall(this);
 
     SimBroker(
             SimWorld world,
@@ -168,7 +169,7 @@ public final class SimBroker extends SimNode {
         }
     }
 
-    private static NodeExecutors executors(SimulatedProcess process) {
+    private NodeExecutors executors(SimulatedProcess process) {
         return new NodeExecutors(
                 process.executor("timer"),
                 process.executor("session"),
@@ -176,7 +177,7 @@ public final class SimBroker extends SimNode {
                 process.executor("upkeep"),
                 process.executor("notes"),
                 process.executor("groups"),
-                process.slowExecutor("flush", SLOWEST_FSYNC),
+                stall.delaying(process.slowExecutor("flush", SLOWEST_FSYNC)),
                 process.executor("worker"),
                 process.executor("fetcher"),
                 process.executor("append"),
@@ -256,6 +257,10 @@ public final class SimBroker extends SimNode {
         } catch (IOException e) {
             world().note("the disk of " + this + " has no power: " + e.getMessage());
         }
+    }
+
+    DiskStall stall() {
+        return stall;
     }
 
     public void makeRoom() {

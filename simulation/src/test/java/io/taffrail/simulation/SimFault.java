@@ -26,6 +26,8 @@ public enum SimFault {
     CLOCK_STEP,
     /** A disk is full for a while. */
     FULL_DISK,
+    /** The fsyncs of one broker, or of all, hang for a while and then succeed. */
+    DISK_STALL,
     /** A bit flips in what a replica has stored. */
     BIT_FLIP,
     /** A broker gets an empty disk. */

@@ -81,6 +81,7 @@ public final class SimNemesis {
             case PAIR_CUT -> network.cutBothWays(happened);
             case DELAY -> network.delay(happened);
             case FULL_DISK -> disks.fill(happened);
+            case DISK_STALL -> disks.stall(happened);
             case BIT_FLIP -> copies.flipBit(happened);
             case LOST_DISK -> copies.loseDisk(happened);
             case POWER_CUT_OF_ONE -> copies.cutPower(happened);
