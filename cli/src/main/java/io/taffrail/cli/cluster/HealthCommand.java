@@ -14,9 +14,12 @@ import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -29,6 +32,8 @@ import picocli.CommandLine.Mixin;
             "The exit code is 1 if the cluster is not healthy or cannot be reached."
         })
 final class HealthCommand implements Callable<Integer> {
+    private static final Duration QUORUM_AT_MOST = Duration.ofSeconds(5);
+
     private final Streams streams;
     private final Connection connection;
 
@@ -45,7 +50,10 @@ final class HealthCommand implements Callable<Integer> {
         Optional<QuorumDescription> quorum;
         try (TaffrailClient client = connection.open()) {
             cluster = TaffrailClient.await(client.admin().describeCluster());
-            quorum = cluster.activeControllerId().isPresent() ? quorum(client) : Optional.empty();
+            quorum =
+                    cluster.activeControllerId().isPresent()
+                            ? quorum(client.admin().describeQuorum(), QUORUM_AT_MOST)
+                            : Optional.empty();
         }
         List<String> ailments = Ailments.of(cluster, quorum);
         if (output.json()) {
@@ -56,10 +64,17 @@ final class HealthCommand implements Callable<Integer> {
         return ailments.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
 
-    /** Returns the controllers' state, or empty if the active controller has stopped meanwhile. */
-    private static Optional<QuorumDescription> quorum(TaffrailClient client) {
+    /**
+     * Returns the controllers' state, or empty if no active controller answers in time. The client
+     * would retry for much longer, for example while the controllers' disks hang.
+     */
+    static Optional<QuorumDescription> quorum(
+            CompletableFuture<QuorumDescription> answer, Duration atMost) {
         try {
-            return Optional.of(TaffrailClient.await(client.admin().describeQuorum()));
+            return TaffrailClient.await(
+                    answer.thenApply(Optional::of)
+                            .completeOnTimeout(
+                                    Optional.empty(), atMost.toMillis(), TimeUnit.MILLISECONDS));
         } catch (TaffrailException e) {
             return Optional.empty();
         }
