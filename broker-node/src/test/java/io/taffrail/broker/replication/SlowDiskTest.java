@@ -170,7 +170,14 @@ class SlowDiskTest {
                     }
                 });
         PartitionLeader leader = replicas.leader(TOPIC, 0).orElseThrow();
-assertThat(leader.submit(List.of(batch()), OptionalLong.empty(), Acks.ALL, LOOK, () -> true).join())
+        assertThat(
+                        leader.submit(
+                                        List.of(batch()),
+                                        OptionalLong.empty(),
+                                        Acks.ALL,
+                                        LOOK,
+                                        () -> true)
+                                .join())
                 .isInstanceOf(AppendTicket.Accepted.class);
         assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
     }
