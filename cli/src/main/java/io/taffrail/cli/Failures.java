@@ -54,7 +54,17 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
         if (stacktraceWanted(parsed)) {
             err.printStackTrace(cause);
         }
-        return ExitCode.SOFTWARE;
+        return refusesGroupName(cause) ? ExitCode.USAGE : ExitCode.SOFTWARE;
+    }
+
+    /**
+     * Returns whether the cluster refused a group's name. Only it can, because it accepts more
+     * names for existing groups than for new ones.
+     */
+    private static boolean refusesGroupName(Exception e) {
+        return e instanceof TaffrailException refused
+                && refused.code().equals("INVALID_ARGUMENT")
+                && refused.getMessage().contains(": group_id: ");
     }
 
     private static boolean stacktraceWanted(ParseResult parsed) {
