@@ -35,6 +35,55 @@ class GroupCommandsIT {
     }
 
     @Test
+    void describeNamesATopicThatDoesNotExist() throws Exception {
+        try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
+                GroupConsumer member = client.newGroupConsumer("misspelt", List.of("ordres"))) {
+            while (member.memberId().isEmpty()) {
+                assertThat(member.poll(Duration.ofMillis(20))).isEmpty();
+            }
+
+            assertThat(run("group describe misspelt"))
+                    .contains("topics that do not exist: ordres\n");
+            assertThat(run("group describe misspelt -o json"))
+                    .contains("\"missingTopics\":[\"ordres\"]");
+        }
+    }
+
+    @Test
+    void nameThatNoNewGroupMayHaveIsAUsageError() throws IOException {
+        run("topic create ill-named --partitions 1");
+
+        assertThat(taffrail.runHere("consume", "ill-named", "--group", "a\nb").exitCode())
+                .isEqualTo(2);
+        assertThat(
+                        taffrail.runHere(
+                                        "group",
+                                        "reset",
+                                        "a\nb",
+                                        "--topic",
+                                        "ill-named",
+                                        "--to",
+                                        "0")
+                                .exitCode())
+                .isEqualTo(2);
+    }
+
+    @Test
+    void newGroupStartsAtAnOffsetAndPassesDeletedRecords() throws IOException {
+        run("topic create nightly --partitions 1");
+        run("produce nightly --message a --message b");
+        assertThat(run("group reset nightly --topic nightly --to 1"))
+                .containsPattern("nightly +0 +0 +1\n");
+        assertThat(run("consume nightly --group nightly --until-end")).isEqualTo("b\n");
+
+        run("produce nightly --message c");
+        run("topic trim nightly --before latest");
+
+        assertThat(run("group describe nightly")).containsPattern("nightly +0 +\\d +0 ");
+        assertThat(run("consume nightly --group nightly --until-end")).isEmpty();
+    }
+
+    @Test
     void untilEndWaitsForThePartitionOfAnotherMember() throws Exception {
         run("topic create held --partitions 1");
         run("produce held --message a");

@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Show the members of a consumer group and its progress in each partition.",
             "OFFSET is the next record that the group will process. LAG is the number of records"
-                    + " from there to the end, and LAG TIME is the age of the first of them. Both"
+                    + " from there to the end, without those that retention or trimming deleted."
+                    + " LAG TIME is the age of the first of them. Both"
                     + " are ? if the partition's leader does not answer."
         })
 final class DescribeCommand implements Callable<Integer> {

@@ -32,6 +32,12 @@ final class GroupTables {
                         .formatted(
                                 PlainText.line(group.groupId()), state(group), group.memberCount());
         out.write(first.getBytes(StandardCharsets.UTF_8));
+        if (!described.missingTopics().isEmpty()) {
+            String names = PlainText.line(String.join(", ", described.missingTopics()));
+            out.write(
+                    ("members wait for topics that do not exist: " + names + "\n\n")
+                            .getBytes(StandardCharsets.UTF_8));
+        }
         if (!described.members().isEmpty()) {
             Table members = new Table("MEMBER", "CLIENT", "ADDRESS", "CONNECTED");
             for (GroupMember member : described.members()) {

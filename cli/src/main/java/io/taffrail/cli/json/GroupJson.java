@@ -26,6 +26,11 @@ public final class GroupJson {
         ProtoJson.message(json, "group", group.group(), GroupJson::summary);
         ProtoJson.messages(json, "members", group.members(), GroupJson::member);
         ProtoJson.messages(json, "partitions", group.partitions(), GroupJson::partition);
+        json.writeArrayFieldStart("missingTopics");
+        for (String topic : group.missingTopics()) {
+            json.writeString(topic);
+        }
+        json.writeEndArray();
     }
 
     private static void member(JsonGenerator json, GroupMember member) throws IOException {
