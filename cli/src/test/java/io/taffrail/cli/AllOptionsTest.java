@@ -130,6 +130,7 @@ class AllOptionsTest {
                 "group|reset|g|--by|99999999999999w",
                 "broker|describe|-1",
                 "cluster|remove-controller|-1",
+                "cluster|remove-controller|1|--directory|",
                 "cluster|reassign|--topic|t|--to|0,-1",
                 "acl|add|cert:a|read|topic:a,b",
                 "acl|add|cert:a|read|topic: a*",

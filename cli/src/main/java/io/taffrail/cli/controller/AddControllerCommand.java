@@ -102,7 +102,7 @@ public final class AddControllerCommand implements Callable<Integer> {
                         api == null ? apiOfBroker(admin) : api.toString(),
                         replaced == null
                                 ? Optional.empty()
-                                : Optional.of(QuorumMembers.find(admin, replaced, "")));
+                                : Optional.of(QuorumMembers.find(admin, replaced, null)));
         return TaffrailClient.await(admin.addController(added));
     }
 

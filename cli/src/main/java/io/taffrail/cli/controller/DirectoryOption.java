@@ -5,7 +5,7 @@ import io.taffrail.model.cluster.DirectoryId;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converter for the id of a data directory. An empty text means that none is given. */
+/** Converter for the id of a data directory. The command decides about an empty text. */
 final class DirectoryOption implements ITypeConverter<String> {
     @Override
     public String convert(String text) {

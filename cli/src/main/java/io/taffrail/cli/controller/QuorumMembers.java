@@ -33,11 +33,11 @@ final class QuorumMembers {
     /**
      * Returns the member with this node id.
      *
-     * @param directoryId id of its data directory, or empty if the node has only one in the group
+     * @param directoryId id of its data directory, or null if the node has only one in the group
      */
     static ControllerRef find(Admin admin, int nodeId, String directoryId)
             throws CommandFailedException {
-        if (!directoryId.isEmpty()) {
+        if (directoryId != null) {
             return new ControllerRef(nodeId, directoryId);
         }
         List<QuorumPeer> found = ofNode(admin, nodeId);

@@ -14,8 +14,11 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code taffrail cluster remove-controller}. */
 @Command(
@@ -40,7 +43,9 @@ public final class RemoveControllerCommand implements Callable<Integer> {
             converter = DirectoryOption.class,
             description =
                     "The id of the data directory to remove, if the node has several in the group.")
-    private String directoryId = "";
+    private String directoryId;
+
+    @Spec private CommandSpec spec;
 
     public RemoveControllerCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -49,6 +54,9 @@ public final class RemoveControllerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if ("".equals(directoryId)) {
+            throw new ParameterException(spec.commandLine(), "--directory must not be empty");
+        }
         return QuorumMembers.change(connection, streams, output, this::remove);
     }
 
