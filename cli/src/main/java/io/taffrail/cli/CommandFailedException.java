@@ -9,30 +9,33 @@ import java.util.stream.Stream;
 public final class CommandFailedException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private final String[] details;
+    private final String[] lines;
 
     public CommandFailedException(String message) {
         this(message, null);
     }
 
     public CommandFailedException(String message, Throwable cause) {
-        this(message, List.of(), cause);
+        this(List.of(String.valueOf(message)), cause);
     }
 
-    /**
-     * Creates a failure that needs more than one line.
-     *
-     * @param details lines to show below the message
-     */
-    public CommandFailedException(String message, List<String> details, Throwable cause) {
-        super(message, cause);
-        this.details = details.toArray(String[]::new);
+    /** Creates a failure with several lines. Line breaks within one of them are shown escaped. */
+    public CommandFailedException(List<String> lines, Throwable cause) {
+        super(String.join("\n", lines), cause);
+        this.lines = lines.toArray(String[]::new);
     }
 
-    /** Returns the lines to show below the message, first those of the cause. */
-    List<String> details() {
-        List<String> ofCause =
-                getCause() instanceof CommandFailedException failed ? failed.details() : List.of();
-        return Stream.concat(ofCause.stream(), Stream.of(details)).toList();
+    /** Returns a failure with the message of {@code cause}, and one more line below it. */
+    public static CommandFailedException withNote(Exception cause, String note) {
+        List<String> above =
+                cause instanceof CommandFailedException failed
+                        ? failed.lines()
+                        : List.of(String.valueOf(cause.getMessage()));
+        return new CommandFailedException(
+                Stream.concat(above.stream(), Stream.of(note)).toList(), cause);
+    }
+
+    List<String> lines() {
+        return List.of(lines);
     }
 }

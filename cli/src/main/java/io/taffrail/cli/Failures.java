@@ -49,7 +49,7 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
         }
         err.println(command.getCommandSpec().qualifiedName() + ": " + sentence(cause));
         if (cause instanceof CommandFailedException failed) {
-            failed.details().forEach(err::println);
+            failed.lines().stream().skip(1).forEach(err::println);
         }
         if (stacktraceWanted(parsed)) {
             err.printStackTrace(cause);
@@ -97,8 +97,8 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
         if (e instanceof TaffrailException refused) {
             return Advice.sentence(refused);
         }
-        if (e instanceof CommandFailedException) {
-            return e.getMessage() + Advice.behind(e.getCause());
+        if (e instanceof CommandFailedException failed) {
+            return failed.lines().get(0) + Advice.behind(e.getCause());
         }
         if (e instanceof IOException && e.getMessage() != null) {
             return e.getMessage();

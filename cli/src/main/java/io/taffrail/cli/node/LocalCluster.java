@@ -183,11 +183,13 @@ public final class LocalCluster {
     }
 
     private CommandFailedException endOf(int node) throws IOException {
-        return new CommandFailedException(
+        List<String> lines = new ArrayList<>();
+        lines.add(
                 "node %d ended unexpectedly with exit code %d. The last lines of its log %s:"
-                        .formatted(node, process(node).exitCode(), logFile(node)),
-                ChildNode.lastLines(logFile(node), SHOWN_LINES),
-                null);
+                        .formatted(node, process(node).exitCode(), logFile(node)));
+        ChildNode.lastLines(logFile(node), SHOWN_LINES)
+                .forEach(line -> lines.add(line.replace("\t", "  ")));
+        return new CommandFailedException(lines, null);
     }
 
     /** Kills a node as {@code kill -9} does, and returns when its process has ended. */

@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -84,10 +83,8 @@ public final class QuickstartCommand implements Callable<Integer> {
                     return INTERRUPTED; // Ctrl-C stops the nodes, which makes the other steps fail
                 }
                 cluster.keepLogs();
-                throw new CommandFailedException(
-                        e.getMessage(),
-                        List.of("The logs of the nodes are in " + cluster.directory()),
-                        e);
+                throw CommandFailedException.withNote(
+                        e, "The logs of the nodes are in " + cluster.directory());
             }
         }
     }
