@@ -43,8 +43,7 @@ class SlowJavaMembersIT {
         try (ClusterProcesses cluster =
                         ClusterProcesses.start(folder, ClusterOptions.combined(3).withRelays());
                 TaffrailClient client = TaffrailClient.connect(cluster.bootstrap());
-                TaffrailClient observer =
-                        TaffrailClient.connect(cluster.node(2).api().toString())) {
+                TaffrailClient observer = TaffrailClient.connect(cluster.bootstrap())) {
             fill(client);
             CompletableFuture<Void> first = member(client);
             Deadline.await("the first member works", () -> processed.size() > 20);

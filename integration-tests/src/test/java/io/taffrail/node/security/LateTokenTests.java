@@ -78,16 +78,23 @@ abstract class LateTokenTests {
 
     @Test
     void operationsFailAtTheirTimeLimitWithoutARenewal() throws Exception {
+        node.createTopics("forgotten");
+        node.allow("token:forgotten read topic:forgotten");
         ClientSettings settings =
                 ClientSettings.of(node.process().api().toString())
-                        .withCredentials(expired("forgotten"))
+                        .withCredentials(node.token("forgotten"))
                         .withRequestTimeout(Duration.ofSeconds(1));
         try (TaffrailClient client = TaffrailClient.connect(settings)) {
+            client.newProducer().partitionCount("forgotten");
+            expired("forgotten");
+            Consumer ofKnownTopic = client.newConsumer();
+            ofKnownTopic.assignAll("forgotten", StartFrom.earliest());
             Consumer consumer = client.newConsumer();
             consumer.assign(PartitionRef.of("any", 0), StartFrom.earliest());
 
             assertRefused(() -> client.newGroupConsumer("any", List.of("any")).poll(LONG));
             assertRefused(() -> consumer.poll(LONG));
+            assertRefused(() -> ofKnownTopic.poll(LONG));
             assertRefused(() -> TaffrailClient.await(client.admin().deleteTopic("any")));
         }
     }
