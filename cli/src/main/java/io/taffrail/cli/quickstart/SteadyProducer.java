@@ -5,6 +5,7 @@ import io.taffrail.cli.CommandFailedException;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
@@ -128,6 +129,10 @@ final class SteadyProducer implements AutoCloseable {
     @Override
     public void close() {
         stopped = true;
-        producer.close(Duration.ZERO);
+        try {
+            producer.close(Duration.ZERO);
+        } catch (TaffrailException dropped) {
+            // Intended: a caller that needs all records has called finish, which reports them.
+        }
     }
 }
