@@ -130,10 +130,10 @@ public final class ClusterMetadata {
                                 found.completeExceptionally(failure);
                             }
                         });
-        boolean isNew = watched.add(topic);
-        if (isNew || watch == null) {
+        // After a failed stream the next one is scheduled. Callers that retry must not hasten it.
+        if (watched.add(topic)) {
             watchAt(doors.choose());
-        } else if (watch.unknown.contains(topic)) {
+        } else if (watch != null && watch.unknown.contains(topic)) {
             giveUpLater(topic); // the stream already reported it as unknown
         }
     }

@@ -80,12 +80,7 @@ public record Failure(
         Metadata known = trailers == null ? new Metadata() : trailers;
         Optional<String> conflict = Libraries.conflictIn(status.getCause());
         if (conflict.isPresent()) {
-            return new Failure(
-                    Optional.empty(),
-                    Status.Code.FAILED_PRECONDITION,
-                    conflict.get(),
-                    address,
-                    false);
+            return lasting(conflict.get(), address);
         }
         Optional<String> notGrpc = notGrpc(status, address);
         if (notGrpc.isPresent()) {

@@ -11,6 +11,7 @@ import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
@@ -94,6 +95,9 @@ abstract class LateTokenTests {
 
             assertRefused(() -> client.newGroupConsumer("any", List.of("any")).poll(LONG));
             assertRefused(() -> consumer.poll(LONG));
+            ProducerSettings brief =
+                    ProducerSettings.defaults().withMaxBlock(Duration.ofSeconds(2));
+            assertRefused(() -> client.newProducer(brief).partitionCount("any"));
             assertRefused(() -> ofKnownTopic.poll(LONG));
             assertRefused(() -> TaffrailClient.await(client.admin().deleteTopic("any")));
         }

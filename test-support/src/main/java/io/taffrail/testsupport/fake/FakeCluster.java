@@ -37,7 +37,6 @@ public final class FakeCluster implements AutoCloseable {
      * @param admin AdminService of every broker
      */
     public FakeCluster(int brokerCount, BindableService admin) {
-
         this.admin = admin;
         for (int id = 0; id < brokerCount; id++) {
             brokers.put(id, new FakeBroker(id, this));
