@@ -248,7 +248,15 @@ final class GroupCoordinator {
                             number,
                             GroupTranslator.toModels(request.getReleasedList()),
                             request.getLeave());
-            environment.run(() -> add(new Task(heard, Optional.empty(), lease)));
+            environment.run(
+                    () -> {
+                        if (streams.containsKey(number)) {
+                            add(new Task(heard, Optional.empty(), lease));
+                        } else { // refused or ended
+                            answered.remove(number);
+                            lease.ifPresent(Lease::end);
+                        }
+                    });
         }
 
         @Override

@@ -96,9 +96,8 @@ final class GroupRouter implements GroupAccess {
                                 (coordinator, thrown) -> {
                                     if (thrown == null) {
                                         link.connect(coordinator);
-                                        callbacks.execute(
-                                                () -> {}); // lets the stream see that the link is
-                                                           // ready
+                                        // Lets the stream see that the link is ready.
+                                        callbacks.execute(() -> {});
                                         return;
                                     }
                                     lease.end();

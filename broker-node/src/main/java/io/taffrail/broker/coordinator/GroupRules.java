@@ -144,6 +144,9 @@ final class GroupRules {
             if (positions.get(i).getTopicId().isEmpty()) {
                 throw refused(field, i, "topic_id", "is required");
             }
+            if (positions.get(i).getTopic().length() > MAX_ID_BYTES) { // the coordinator keeps it
+                throw refused(field, i, "topic", "is longer than the name of any topic");
+            }
             if (positions.get(i).getGrant() == 0) {
                 throw refused(field, i, "grant", "is required");
             }

@@ -532,4 +532,13 @@ class GroupServiceTest {
             server.shutdownNow();
         }
     }
+
+    @Test
+    void aMemberCannotKeepALongTextAsTheNameOfAnOwnedTopic() throws Exception {
+        Client first = new Client(Membership.newBuilder().setMemberId("worker"));
+        GroupPosition.Builder owned =
+                first.assigned(PARTITIONS).get(0).toBuilder().setTopic("x".repeat(256));
+        assertThat(new Client(Membership.newBuilder().setMemberId("worker").addOwned(owned)).end())
+                .isEqualTo("INVALID_ARGUMENT");
+    }
 }
