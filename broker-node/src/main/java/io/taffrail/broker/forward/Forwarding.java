@@ -25,7 +25,6 @@ import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
-import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.api.v1.Routing;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.metadata.ClusterView;
@@ -36,8 +35,6 @@ import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
-import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -95,28 +92,23 @@ public final class Forwarding {
     }
 
     /**
-     * Appends batches with one request. The future never fails.
+     * Appends records with one request. The future never fails.
      *
-     * @param open acks and timeout of the client's request
+     * @param asked request with records, acks and timeout, but without the partition
      * @param trace trace context of the client's request
      */
     public CompletableFuture<ForwardOutcome<ForwardedAck>> append(
-            List<RecordBatch> batches,
-            OptionalLong expectedBaseOffset,
-            ProduceOpen open,
-            TraceContext trace,
-            Elsewhere leader) {
+            ProduceRequest asked, TraceContext trace, Elsewhere leader) {
+        ProduceOpen open = asked.getOpen();
         ProduceRequest.Builder request =
-                ProduceRequest.newBuilder()
+                asked.toBuilder()
                         .setOpen(
                                 open.toBuilder()
                                         .setTopic(leader.partition().topic())
                                         .setPartition(leader.partition().partition())
                                         .setTopicId(leader.partition().topicId().toString())
                                         .setLeaderEpoch(leader.leaderEpoch())
-                                        .setRouting(Routing.ROUTING_DIRECT_ONLY))
-                        .addAllBatches(batches);
-        expectedBaseOffset.ifPresent(request::setExpectedBaseOffset);
+                                        .setRouting(Routing.ROUTING_DIRECT_ONLY));
         request.setTraceparent(trace.parent()).setTracestate(trace.state());
         CallOptions options = within(Duration.ofMillis(open.getTimeoutMs()).multipliedBy(2));
         return ForwardedAppend.send(

@@ -3,10 +3,9 @@ package io.taffrail.broker.produce;
 
 import com.google.rpc.Status;
 import io.grpc.Deadline;
-import io.taffrail.api.RecordBatchTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AppendResponse;
-import io.taffrail.api.v1.ProduceOpen;
+import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.RecordPlace;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.forward.ForwardOutcome;
@@ -188,79 +187,31 @@ final class AppendCall {
     // Forwarding
 
     /**
-     * Forwards the records as one batch, because only the leader knows the topic's size limit. If
-     * the batch is too large, the leader writes nothing and its error contains the limit. The
-     * records are then sent again as several batches, unless they must stay in one.
+     * Forwards plain records. The leader builds the batches, because it knows the topic's size
+     * limit, and must recognise the timestamps that it filled in when it checks a retry (P23).
      */
-    private CompletableFuture<ShareOutcome> forward(Elsewhere leader, PlainRecords records)
-            throws RefusedException {
-        return forward(leader, List.of(records.whole()), records.count())
-                .thenComposeAsync(
-                        outcome -> {
-                            OptionalInt limit = exceededLimit(outcome);
-                            return limit.isPresent() && !records.undivided()
-                                    ? forwardWithin(limit.getAsInt(), leader, records)
-                                    : CompletableFuture.completedFuture(outcome);
-                        },
-                        executor);
-    }
-
-    private CompletableFuture<ShareOutcome> forwardWithin(
-            int maxBatchBytes, Elsewhere leader, PlainRecords records) {
-        if (isLate()) {
-            return failed(late());
-        }
-        try {
-            return forward(leader, records.batches(maxBatchBytes), records.count());
-        } catch (RefusedException e) {
-            return failed(e.failure());
-        }
-    }
-
-    private static OptionalInt exceededLimit(ShareOutcome outcome) {
-        if (!(outcome instanceof ShareOutcome.Failed failed)) {
-            return OptionalInt.empty();
-        }
-        String limit =
-                StatusTranslator.fromStatus(failed.why())
-                        .filter(failure -> failure.error() == LogError.BATCH_TOO_LARGE)
-                        .map(failure -> failure.metadata().get("limit"))
-                        .orElse("");
-        return limit.matches("[1-9][0-9]{0,8}")
-                ? OptionalInt.of(Integer.parseInt(limit))
-                : OptionalInt.empty();
-    }
-
-    private CompletableFuture<ShareOutcome> forward(
-            Elsewhere leader, List<ProducedBatch> batches, int records) {
+    private CompletableFuture<ShareOutcome> forward(Elsewhere leader, PlainRecords records) {
         int timeoutMs = (int) Math.min(Integer.MAX_VALUE, 1 + timeLeft().toMillis());
-        ProduceOpen open =
-                ProduceOpen.newBuilder()
-                        .setAcks(terms.request().getAcks())
-                        .setTimeoutMs(timeoutMs)
-                        .build();
+        ProduceRequest.Builder request = records.toRequest();
+        request.getOpenBuilder().setAcks(terms.request().getAcks()).setTimeoutMs(timeoutMs);
+        terms.expectedBaseOffset().ifPresent(request::setExpectedBaseOffset);
         CompletableFuture<ForwardOutcome<ForwardedAck>> sent =
-                services.forwarding()
-                        .append(
-                                batches.stream().map(RecordBatchTranslator::toProto).toList(),
-                                terms.expectedBaseOffset(),
-                                open,
-                                trace,
-                                leader);
+                services.forwarding().append(request.build(), trace, leader);
         return answer.unlessCancelled(
                         sent, why -> new ForwardOutcome.Failed<>(StatusTranslator.toStatus(why)))
                 .whenComplete((outcome, thrown) -> sent.cancel(false))
                 .thenApply(outcome -> outcome(outcome, records));
     }
 
-    private static ShareOutcome outcome(ForwardOutcome<ForwardedAck> outcome, int records) {
+    private static ShareOutcome outcome(
+            ForwardOutcome<ForwardedAck> outcome, PlainRecords records) {
         if (outcome instanceof ForwardOutcome.Answered<ForwardedAck> answered) {
-            return ShareOutcome.Appended.of(records, answered.answer());
+            return ShareOutcome.Appended.of(records.count(), answered.answer());
         }
         Status why = ((ForwardOutcome.Failed<ForwardedAck>) outcome).why();
         return new ShareOutcome.Failed(
                 StatusTranslator.fromStatus(why)
-                        .map(failure -> StatusTranslator.toStatus(locate(failure)))
+                        .map(failure -> StatusTranslator.toStatus(records.locate(failure)))
                         .orElse(why));
     }
 

@@ -3,6 +3,7 @@ package io.taffrail.broker.produce;
 
 import io.taffrail.api.NewRecordTranslator;
 import io.taffrail.api.v1.NewRecord;
+import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -12,6 +13,7 @@ import io.taffrail.model.batch.RecordBatchBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 
 /**
  * Records of a request that go to one partition, before the broker builds batches of them.
@@ -103,6 +105,32 @@ record PlainRecords(
                                         + maxBatchBytes)
                         .with("limit", maxBatchBytes)
                         .inField(field(indexes.applyAsInt(at))));
+    }
+
+    /** Returns the request with which another broker stores these records. */
+    ProduceRequest.Builder toRequest() {
+        ProduceRequest.Builder forwarded = ProduceRequest.newBuilder();
+        for (int i = 0; i < count; i++) {
+            forwarded.addRecords(request.get(indexes.applyAsInt(i)));
+        }
+        if (producer.producerId() != 0) {
+            forwarded
+                    .setBaseSequence(producer.sequence())
+                    .getOpenBuilder()
+                    .setProducerId(producer.producerId())
+                    .setProducerEpoch(producer.producerEpoch());
+        }
+        return forwarded;
+    }
+
+    /** Returns a refusal of {@link #toRequest} with the record's index in the client's request. */
+    LogFailure locate(LogFailure failure) {
+        return failure.field().stream()
+                .flatMapToInt(
+                        path -> IntStream.range(0, count).filter(at -> field(at).equals(path)))
+                .mapToObj(at -> failure.inField(field(indexes.applyAsInt(at))))
+                .findFirst()
+                .orElse(failure);
     }
 
     private static String field(int index) {

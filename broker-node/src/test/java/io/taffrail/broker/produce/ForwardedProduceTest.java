@@ -26,6 +26,7 @@ import io.taffrail.model.batch.Compression;
 import io.taffrail.testsupport.FreePorts;
 import io.taffrail.testsupport.TestImages;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -382,6 +383,45 @@ class ForwardedProduceTest {
         assertThat(second.getDuplicate()).isTrue();
         assertThat(second.getOffset()).isZero();
         assertThat(far.logEndOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void theLeaderRecognisesARetryThroughABrokerWithAWrongClock() {
+        leadThere(0);
+        AppendRequest.Builder request =
+                AppendRequest.newBuilder()
+                        .setPartition(0)
+                        .setProducerId(77)
+                        .addRecords(newRecord("a"));
+        append(request);
+        forwarder.clockAheadMs = Duration.ofDays(1).toMillis();
+        assertThat(append(request).getPlaces(0).getDuplicate()).isTrue();
+    }
+
+    @Test
+    void theLeadersRefusalNamesTheRecordByItsIndexInTheClientsRequest() {
+        forwarder.partitions.put(
+                "orders",
+                0,
+                there.asSeenElsewhere(there.lead(0, LogConfig.DEFAULT.withMaxMessageBytes(1000))));
+        forwarder.lead(1);
+        forwarder.lead(2);
+        AppendRequest.Builder request = AppendRequest.newBuilder();
+        for (int i = 0; i < 30; i++) {
+            request.addRecords(newRecord("key" + i, "v"));
+        }
+        int last =
+                append(request).getPlacesList().stream()
+                        .map(RecordPlace::getPartition)
+                        .toList()
+                        .lastIndexOf(0);
+        request.setRecords(last, newRecord("key" + last, "x".repeat(2000)));
+
+        LogFailure failure =
+                StatusTranslator.fromStatus(append(request).getPlaces(last).getError())
+                        .orElseThrow();
+        assertThat(failure.error()).isEqualTo(LogError.BATCH_TOO_LARGE);
+        assertThat(failure.field()).contains("records[" + last + "]");
     }
 
     @Test

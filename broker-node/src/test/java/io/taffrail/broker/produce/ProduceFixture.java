@@ -66,6 +66,7 @@ final class ProduceFixture {
     private final List<FakePartitionLeader> leaders = new ArrayList<>();
     private final PeerChannels peers = new PeerChannels(new NettyChannelFactory());
     private final List<ProduceClient> clients = new ArrayList<>();
+    volatile long clockAheadMs;
 
     ProduceFixture(Path directory) {
         this(directory, ProduceLimits.DEFAULT);
@@ -84,7 +85,17 @@ final class ProduceFixture {
                         controller,
                         worker,
                         timer,
-                        Clock.SYSTEM,
+                        new Clock() {
+                            @Override
+                            public long wallMs() {
+                                return Clock.SYSTEM.wallMs() + clockAheadMs;
+                            }
+
+                            @Override
+                            public long nanoTime() {
+                                return Clock.SYSTEM.nanoTime();
+                            }
+                        },
                         limits,
                         observer,
                         RequestTraces.OFF);
