@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
@@ -270,6 +271,17 @@ class HungLogTest {
         FILES.release();
         created.get();
         append("unborn", 1).get();
+    }
+
+    @Test
+    void heartbeatsPassAHungWriteOfTheBrokersState() throws Exception {
+        Future<?> hangs = FILES.hang(WRITE, "broker-state");
+        Future<?> created = create("noted");
+        hangs.get();
+        created.get();
+
+        // This answer needs a heartbeat, with which the controller confirms the metadata.
+        await(() -> catchThrowable(read("unknown")::get).getMessage().contains("NOT_FOUND"));
     }
 
     @Test
