@@ -10,6 +10,7 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.model.batch.RecordBatchLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntUnaryOperator;
@@ -34,6 +35,9 @@ record PlainRecords(
         ProducerSequence producer,
         boolean undivided,
         long nowMs) {
+    /** Upper bound for what a batch adds to a record: tag, length and timestamp delta. */
+    private static final int RECORD_OVERHEAD_BYTES = 16;
+
     /**
      * Builds as few batches as the limit allows, usually one. The same records and the same limit
      * give the same batches, so that the log recognises a retry. After a change of the limit, the
@@ -45,13 +49,29 @@ record PlainRecords(
      * @throws RefusedException if a record cannot be stored
      */
     List<ProducedBatch> batches(int maxBatchBytes) throws RefusedException {
-        ProducedBatch whole = whole();
-        if (undivided || whole.entryBytes() <= maxBatchBytes) {
-            return List.of(whole);
+        if (undivided) {
+            return List.of(whole());
         }
         List<ProducedBatch> batches = new ArrayList<>();
-        split(0, count, whole.entryBytes(), maxBatchBytes, batches);
+        add(0, count, maxBatchBytes, batches);
         return batches;
+    }
+
+    private void add(int from, int to, int maxBatchBytes, List<ProducedBatch> batches)
+            throws RefusedException {
+        int bytes = addIfItFits(batch(from, to), maxBatchBytes, batches);
+        if (bytes > maxBatchBytes) {
+            split(from, to, bytes, maxBatchBytes, batches);
+        }
+    }
+
+    /** Returns only the size, so that a batch that is too large is garbage during its split. */
+    private static int addIfItFits(
+            ProducedBatch batch, int maxBatchBytes, List<ProducedBatch> batches) {
+        if (batch.entryBytes() <= maxBatchBytes) {
+            batches.add(batch);
+        }
+        return batch.entryBytes();
     }
 
     /** Builds one batch of all records, even if it exceeds the limit. */
@@ -70,17 +90,19 @@ record PlainRecords(
         for (int part = 0; part < parts; part++) {
             int begin = from + (int) ((long) records * part / parts);
             int end = from + (int) ((long) records * (part + 1) / parts);
-            ProducedBatch batch = batch(begin, end);
-            if (batch.entryBytes() <= maxBatchBytes) {
-                batches.add(batch);
-            } else {
-                split(begin, end, batch.entryBytes(), maxBatchBytes, batches);
-            }
+            add(begin, end, maxBatchBytes, batches);
         }
     }
 
     private ProducedBatch batch(int from, int to) throws RefusedException {
-        RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+        // One buffer of the right size. Growing and copying it would take three times the memory.
+        long bytes = 0;
+        for (int i = from; i < to; i++) {
+            bytes += request.get(indexes.applyAsInt(i)).getSerializedSize() + RECORD_OVERHEAD_BYTES;
+        }
+        RecordBatchBuilder batch =
+                new RecordBatchBuilder(
+                        Compression.NONE, (int) Math.min(bytes, RecordBatchLayout.MAX_ENTRY_BYTES));
         producer.plus(from).nameIn(batch);
         for (int i = from; i < to; i++) {
             int index = indexes.applyAsInt(i);
@@ -92,7 +114,7 @@ record PlainRecords(
                                 .inField(field(index)));
             }
         }
-        return batch.build();
+        return batch.view();
     }
 
     private RefusedException tooLarge(int at, int bytes, int maxBatchBytes) {

@@ -20,12 +20,20 @@ final class PayloadWriter {
      */
     static final int FOLLOWS = -1;
 
-    private static final int FIRST_BYTES = 1024;
+    static final int FIRST_BYTES = 1024;
     private static final int MAX_BYTES =
             RecordBatchLayout.MAX_ENTRY_BYTES - RecordBatchLayout.HEADER_BYTES;
 
-    private byte[] bytes = new byte[FIRST_BYTES];
+    private byte[] bytes;
     private int size;
+
+    PayloadWriter() {
+        this(FIRST_BYTES);
+    }
+
+    PayloadWriter(int expectedBytes) {
+        bytes = new byte[expectedBytes];
+    }
 
     int size() {
         return size;

@@ -13,7 +13,7 @@ import java.util.List;
  */
 public final class RecordBatchBuilder {
     private final Compression compression;
-    private final PayloadWriter payload = new PayloadWriter();
+    private final PayloadWriter payload;
     private long producerId;
     private int producerEpoch;
     private int baseSequence;
@@ -23,6 +23,12 @@ public final class RecordBatchBuilder {
     private long maxTimestampMs;
 
     public RecordBatchBuilder(Compression compression) {
+        this(compression, PayloadWriter.FIRST_BYTES);
+    }
+
+    /** Creates a builder whose buffer need not grow up to {@code expectedBytes} of records. */
+    public RecordBatchBuilder(Compression compression, int expectedBytes) {
+        this.payload = new PayloadWriter(expectedBytes);
         this.compression = compression;
     }
 

@@ -205,6 +205,18 @@ public final class NioFileSystem implements FileSystem {
             }
         }
 
+        /**
+         * Returns how many buffers to write at once: about 1 MiB. The JDK copies them into direct
+         * memory, which it keeps for as long as the thread lives.
+         */
+        private static int gatherCount(ByteBuffer[] sources, int first) {
+            int end = first;
+            for (long bytes = 0; end < sources.length && bytes < (1 << 20); end++) {
+                bytes += sources[end].remaining();
+            }
+            return end - first;
+        }
+
         private void gather(long position, ByteBuffer[] sources) throws IOException {
             // A gathering write takes no position, so set the one of the channel.
             if (channel.position() != position) {
@@ -213,7 +225,7 @@ public final class NioFileSystem implements FileSystem {
             int first = 0;
             while (first < sources.length) {
                 if (sources[first].hasRemaining()) {
-                    channel.write(sources, first, sources.length - first);
+                    channel.write(sources, first, gatherCount(sources, first));
                 } else {
                     first++;
                 }
