@@ -306,7 +306,7 @@ public final class PartitionLog implements AutoCloseable {
     public List<AppendResult> appendAsLeader(
             List<ProducedBatch> batches, int leaderEpoch, OptionalLong expectedBaseOffset)
             throws IOException {
-        return checkAsLeader(batches, leaderEpoch, expectedBaseOffset).write();
+        return checkAsLeader(batches, leaderEpoch, expectedBaseOffset, Integer.MAX_VALUE).write();
     }
 
     /** Batches from a producer that are checked, but not yet in the log. */
@@ -318,12 +318,17 @@ public final class PartitionLog implements AutoCloseable {
     /**
      * Does the part of {@link #appendAsLeader(List, int, OptionalLong)} that needs neither the lock
      * nor the disk, and returns the rest.
+     *
+     * @param maxDecompressedBytes limit for a compressed batch, in addition to that of the settings
      */
     public CheckedAppend checkAsLeader(
-            List<ProducedBatch> batches, int leaderEpoch, OptionalLong expectedBaseOffset) {
+            List<ProducedBatch> batches,
+            int leaderEpoch,
+            OptionalLong expectedBaseOffset,
+            int maxDecompressedBytes) {
         LeaderAppend append =
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
-        append.validate(batches, validator);
+        append.validate(batches, validator.decompressingAtMost(maxDecompressedBytes));
         return () -> write(append, expectedBaseOffset);
     }
 

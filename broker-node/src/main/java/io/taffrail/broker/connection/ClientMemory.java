@@ -40,6 +40,7 @@ public final class ClientMemory {
                     .findFirst()
                     .orElseThrow();
     private final AtomicLong totalBytes = new AtomicLong();
+    private final AtomicLong evictions = new AtomicLong();
     private final Set<Share> shares = ConcurrentHashMap.newKeySet();
 
     /**
@@ -78,13 +79,21 @@ public final class ClientMemory {
 
     private void evict(Share largest) {
         LOG.warn(
-                "closing the connection from {}, which occupies {} bytes, because all connections together exceed {}. If that client is not at fault, give this node a larger heap",
+                "closing the connection from {}, which occupies {} bytes, because all connections together exceed {}. If that client is not at fault, give this node a larger heap (-Xmx)",
                 largest.address,
                 largest.bytes(),
                 limitBytes());
-        largest.evicted = true;
-        largest.stopCounting();
-        largest.disconnect.run();
+        var unused = largest.evict();
+    }
+
+    /** Returns the memory that all connections of clients occupy. */
+    public long totalBytes() {
+        return totalBytes.get();
+    }
+
+    /** Returns how many connections were closed because they exceeded a limit. */
+    public long evictions() {
+        return evictions.get();
     }
 
     /** Memory of one connection. */
@@ -125,6 +134,18 @@ public final class ClientMemory {
             }
             bytes += change;
             return totalBytes.addAndGet(change);
+        }
+
+        /** Closes the connection. Returns false if it is closed already, or comes from a node. */
+        public boolean evict() {
+            if (!shares.remove(this)) {
+                return false;
+            }
+            evicted = true;
+            stopCounting();
+            evictions.incrementAndGet();
+            disconnect.run();
+            return true;
         }
 
         /** Called when the connection is closed, or has proved that it comes from a node. */

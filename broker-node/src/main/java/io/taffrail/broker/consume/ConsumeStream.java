@@ -216,6 +216,11 @@ final class ConsumeStream
     }
 
     @Override
+    public long heldBytes() {
+        return deliveries == null ? 0 : deliveries.heapBytes();
+    }
+
+    @Override
     public void onTick() {
         deliveries.onTick();
         window.onTick(nowNanos());

@@ -52,7 +52,7 @@ record ConsumeTerms(
                         open.getMaxResponseBytes(),
                         DEFAULT_RESPONSE_BYTES),
                 notNegative("open.max_message_bytes", open.getMaxMessageBytes()),
-                open.getAcceptCompressionList(),
+                open.getAcceptCompressionList().stream().distinct().toList(),
                 orDefault(
                         "open.max_uncommitted_bytes",
                         open.getMaxUncommittedBytes(),

@@ -344,4 +344,9 @@ final class Deliveries implements FetchSlots.Receiver {
                 .timer()
                 .schedule(() -> stream.later(task), delay.toNanos(), TimeUnit.NANOSECONDS);
     }
+
+    /** Returns an estimate of the heap that the slots occupy. */
+    long heapBytes() {
+        return slots.heapBytes();
+    }
 }

@@ -59,6 +59,14 @@ final class Failures {
                 .inField("open.max_message_bytes");
     }
 
+    static LogFailure tooManyHeaders(long offset, int headers) {
+        return LogFailure.of(
+                        LogError.BATCH_TOO_LARGE,
+                        "the record at offset %d has %d headers, too many to decode in this node's heap (-Xmx): fetch it with DELIVERY_BATCHES"
+                                .formatted(offset, headers))
+                .with("offset", offset);
+    }
+
     static LogFailure highWatermarkUnknown(PartitionLeader leader) {
         return LogFailure.of(
                         LogError.LEADER_UNKNOWN,

@@ -5,6 +5,7 @@ import com.google.rpc.Status;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.broker.connection.ParsedSize;
 import io.taffrail.broker.forward.FetchLinks;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ServerStream;
@@ -76,8 +77,10 @@ public final class FetchSlots implements FetchSlot.Owner {
                             "a stream has at most %d slots"
                                     .formatted(services.limits().maxSlotsPerStream())));
         }
+        long optionsBytes = ParsedSize.ofSlot(open);
         LeaderFetchSlot slot = new LeaderFetchSlot(number, open, parts, this);
         slots.add(number, slot);
+        slots.keeps(number, optionsBytes);
         services.observer().slots(1);
         stream.startTicking(services.limits().idleInterval().dividedBy(TICKS_PER_INTERVAL));
         slot.open();
@@ -120,7 +123,8 @@ public final class FetchSlots implements FetchSlot.Owner {
         return slots.isEmpty();
     }
 
-    long heapBytes() {
+    /** Returns an estimate of the heap that the slots occupy. */
+    public long heapBytes() {
         return slots.heapBytes();
     }
 

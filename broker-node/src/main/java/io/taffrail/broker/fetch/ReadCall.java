@@ -60,6 +60,7 @@ final class ReadCall {
     private boolean started;
     private long nextOffset;
     private long responseBytes;
+    private long headers;
     private boolean over;
     private Optional<ByteBudget.Charge> charge = Optional.empty();
 
@@ -125,7 +126,7 @@ final class ReadCall {
     private void later(Runnable task) {
         turns.execute(
                 () -> {
-                    if (over) {
+                    if (over || observer.isCancelled()) {
                         return;
                     }
                     try {
@@ -244,7 +245,7 @@ final class ReadCall {
         while (true) {
             long bytesLeft = charge.orElseThrow().bytes() - responseBytes;
             int recordsLeft = bounds.maxRecords() - response.getRecordsCount();
-            if (bytesLeft <= 0 || recordsLeft <= 0) {
+            if (bytesLeft <= 0 || recordsLeft <= 0 || headers >= RecordRun.MAX_OBJECTS) {
                 return Optional.empty();
             }
             ReadOutcome outcome = services.reads().records(plan((int) bytesLeft, recordsLeft));
@@ -281,6 +282,7 @@ final class ReadCall {
                 return false;
             }
             response.addRecords(added);
+            headers += added.getHeadersCount();
             responseBytes += added.getSerializedSize();
             nextOffset = added.getOffset() + 1;
         }

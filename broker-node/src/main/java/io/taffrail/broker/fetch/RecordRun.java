@@ -16,8 +16,12 @@ import java.util.Optional;
  * before the start offset and from the end offset on.
  */
 final class RecordRun {
+    /** Maximum number of records and headers in a response. Two bytes can become such an object. */
+    static final long MAX_OBJECTS = Runtime.getRuntime().maxMemory() / (4 << 10);
+
     private final ReadPlan plan;
     private final FetchResponse.Builder message = FetchResponse.newBuilder();
+    private long objects;
     private long costBytes;
     private int messageBytes;
     private long nextOffset;
@@ -67,6 +71,12 @@ final class RecordRun {
             if (offset >= plan.endOffset()) {
                 nextOffset = Math.max(nextOffset, plan.endOffset());
                 full = true;
+                return;
+            }
+            objects += 1 + cursor.headerCount();
+            if (objects > MAX_OBJECTS) {
+                // After other records, this only ends the response.
+                fail(Failures.tooManyHeaders(offset, cursor.headerCount()));
                 return;
             }
             if (!add(ConsumedRecordTranslator.toProto(batch.entries(), batch.at(), cursor))) {

@@ -26,6 +26,11 @@ public final class ForwardedCalls implements ServerInterceptor {
         return FORWARDED.get();
     }
 
+    /** Returns whether the headers say that a broker forwards their call. Any client can say so. */
+    public static boolean isMarked(Metadata headers) {
+        return headers.containsKey(HEADER);
+    }
+
     /** Returns a channel that marks its calls as forwarded. */
     static Channel marking(Channel channel) {
         Metadata header = new Metadata();
@@ -37,7 +42,7 @@ public final class ForwardedCalls implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        Context context = Context.current().withValue(FORWARDED, headers.containsKey(HEADER));
+        Context context = Context.current().withValue(FORWARDED, isMarked(headers));
         return Contexts.interceptCall(context, call, headers, next);
     }
 }

@@ -154,7 +154,7 @@ public final class Forwarding {
             DeleteRecordsRequest request, Duration atMost, Elsewhere leader) {
         return outcome(
                 ClientCalls.futureUnaryCall(
-                        ForwardedCalls.marking(channel(leader))
+                        channel(leader)
                                 .newCall(AdminServiceGrpc.getDeleteRecordsMethod(), within(atMost)),
                         request),
                 leader);
@@ -198,7 +198,8 @@ public final class Forwarding {
     }
 
     private Channel channel(Elsewhere leader) {
-        return new OwnCalls(peers.channel(leader.leaderAddress(), Use.FORWARD));
+        return new OwnCalls(
+                ForwardedCalls.marking(peers.channel(leader.leaderAddress(), Use.FORWARD)));
     }
 
     private static Channel traced(Channel channel, TraceContext trace) {

@@ -156,6 +156,7 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
         if (closed) {
             return;
         }
+        questions.removeIf(CompletableFuture::isDone); // they pile up while no controller answers
         try {
             lookForSilence();
             beat();

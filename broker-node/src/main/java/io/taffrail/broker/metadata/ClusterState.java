@@ -49,7 +49,8 @@ public final class ClusterState implements ClusterView {
     }
 
     /**
-     * Sets how to ask the active controller for its commit index. The future may never complete.
+     * Sets how to ask the active controller for its commit index. The future is cancelled if it is
+     * late.
      */
     public void askCommitIndexBy(Supplier<CompletableFuture<Long>> question) {
         commitIndex = question;
@@ -156,17 +157,21 @@ public final class ClusterState implements ClusterView {
 
     @Override
     public CompletableFuture<Optional<MetadataImage>> confirmed(Duration atMost) {
+        CompletableFuture<Long> question = commitIndex.get();
         CompletableFuture<Optional<MetadataImage>> confirmed =
-                commitIndex
-                        .get()
-                        .thenCompose(
-                                index -> {
-                                    Predicate<MetadataImage> caughtUp =
-                                            now -> now.version().index() >= index;
-                                    return await(caughtUp, atMost)
-                                            .thenApply(now -> Optional.of(now).filter(caughtUp));
-                                });
-        after(atMost, () -> confirmed.complete(Optional.empty()));
+                question.thenCompose(
+                        index -> {
+                            Predicate<MetadataImage> caughtUp =
+                                    now -> now.version().index() >= index;
+                            return await(caughtUp, atMost)
+                                    .thenApply(now -> Optional.of(now).filter(caughtUp));
+                        });
+        after(
+                atMost,
+                () -> {
+                    confirmed.complete(Optional.empty());
+                    question.cancel(false);
+                });
         return confirmed.exceptionally(failure -> Optional.empty());
     }
 

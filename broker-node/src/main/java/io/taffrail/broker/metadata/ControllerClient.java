@@ -5,6 +5,7 @@ import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
+import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -184,8 +185,11 @@ public final class ControllerClient implements ActiveController {
             Function<ManagedChannel, ListenableFuture<R>> call,
             long deadline,
             CompletableFuture<R> answer) {
+        // In the caller's context, so that the attempts end with a call that is cancelled.
         timer.schedule(
-                () -> attempt(call, deadline, answer), BACK_OFF.toMillis(), TimeUnit.MILLISECONDS);
+                Context.current().wrap(() -> attempt(call, deadline, answer)),
+                BACK_OFF.toMillis(),
+                TimeUnit.MILLISECONDS);
     }
 
     /**

@@ -141,6 +141,7 @@ public final class Node implements AutoCloseable {
             registerMetrics(environment);
             api = startApi(listen, acceptedConnections(environment));
             started.add(api);
+            api.registerMetrics(registry);
             controller.ifPresent(each -> api.whileStalled(each::onServerStalled));
             http =
                     HttpEndpoints.start(

@@ -276,6 +276,9 @@ final class AppendCall {
             }
             failedCount += outcome instanceof ShareOutcome.Failed ? indexes.size() : 0;
         }
+        if (failedCount > 0) {
+            ShareOutcome.shortenErrors(places);
+        }
         answer.give(
                 AppendResponse.newBuilder()
                         .addAllPlaces(places)

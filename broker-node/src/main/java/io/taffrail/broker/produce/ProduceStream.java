@@ -253,6 +253,7 @@ final class ProduceStream
         }
         LeaderProduceSlot slot = new LeaderProduceSlot(request.slot(), terms, parts, this);
         slots.add(request.slot(), slot);
+        slots.keeps(request.slot(), request.keptBytes());
         services.observer().slotOpened();
         if (finishingWrites) {
             slot.finishWrites();

@@ -9,7 +9,9 @@ import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.producer.SequenceCheck.Stored;
 import io.taffrail.model.batch.ProducedBatch;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -66,6 +68,28 @@ sealed interface ShareOutcome {
 
     /** The records were not acknowledged. The error says whether some may be in the log. */
     record Failed(Status why) implements ShareOutcome {}
+
+    /**
+     * Leaves only the code in the errors after the first 4 MiB. An error is repeated for each
+     * record, so the response could be hundreds of times as large as its request.
+     */
+    static void shortenErrors(List<RecordPlace> places) {
+        long bytesLeft = 4 << 20;
+        Map<RecordPlace, RecordPlace> shortened = new HashMap<>();
+        for (int i = 0; i < places.size(); i++) {
+            RecordPlace place = places.get(i);
+            bytesLeft -= place.getError().getSerializedSize();
+            if (bytesLeft < 0 && place.hasError()) {
+                places.set(i, shortened.computeIfAbsent(place, ShareOutcome::withCodeOnly));
+            }
+        }
+    }
+
+    private static RecordPlace withCodeOnly(RecordPlace place) {
+        return place.toBuilder()
+                .setError(Status.newBuilder().setCode(place.getError().getCode()))
+                .build();
+    }
 
     /** Returns the offset or the error of each record of the share. */
     static List<RecordPlace> places(ShareOutcome outcome, int partition, int records) {

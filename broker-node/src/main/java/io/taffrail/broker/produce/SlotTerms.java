@@ -3,6 +3,7 @@ package io.taffrail.broker.produce;
 
 import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.api.v1.Routing;
+import io.taffrail.broker.connection.ParsedSize;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.model.Acks;
 import io.taffrail.model.RefusedException;
@@ -25,6 +26,7 @@ record SlotTerms(ProduceOpen open, PartitionQuery query, Acks acks, Duration tim
     /** Checks and converts the client's options. */
     static SlotTerms of(ProduceOpen open) throws RefusedException {
         RequestRules.requireTopicName("open.topic", open.getTopic());
+        var unused = ParsedSize.ofSlot(open);
         Acks acks = RequestRules.acks("open.acks", open.getAcks());
         if (open.getRouting() == Routing.UNRECOGNIZED) {
             throw RefusedException.invalidArgument(

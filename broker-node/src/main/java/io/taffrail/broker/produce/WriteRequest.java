@@ -3,9 +3,9 @@ package io.taffrail.broker.produce;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.RecordBatchTranslator;
-import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.RecordBatch;
+import io.taffrail.broker.connection.ParsedSize;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.Compression;
@@ -22,24 +22,27 @@ import java.util.function.IntUnaryOperator;
  * @param message parsed request; its records are views of {@code raw}
  * @param raw encoded request
  * @param receivedNanos time of arrival
+ * @param heapBytes approximate memory of the request. With tiny fields, it is far more than its
+ *     size
  */
-record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos) {
-    private static final int OBJECT_BYTES = 64;
+record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, long heapBytes) {
+    WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos) {
+        this(
+                message,
+                raw,
+                receivedNanos,
+                raw.size() + ParsedSize.of(raw, ProduceRequest.getDescriptor()));
+    }
 
     int bytes() {
         return raw.size();
     }
 
     /**
-     * Returns the approximate memory of the request. With tiny records, it is far more than its
-     * size.
+     * Returns the memory that a slot keeps of this request. Unknown options are views of all of it.
      */
-    long heapBytes() {
-        long objects = message.getBatchesCount();
-        for (NewRecord record : message.getRecordsList()) {
-            objects += 1 + record.getHeadersCount();
-        }
-        return bytes() + objects * OBJECT_BYTES;
+    long keptBytes() {
+        return message.getOpen().getUnknownFields().asMap().isEmpty() ? 0 : heapBytes;
     }
 
     /**

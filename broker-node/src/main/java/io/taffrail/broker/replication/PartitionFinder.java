@@ -14,6 +14,7 @@ import io.taffrail.model.cluster.TopicImage;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Lookup of partition leaders in the metadata. Waits where that may help: for newer metadata (P14),
@@ -23,6 +24,13 @@ public final class PartitionFinder implements Partitions {
     private static final Duration WAIT_FOR_LEADER = Duration.ofSeconds(2);
     private static final Duration WAIT_FOR_CONTROLLER = Duration.ofSeconds(1);
 
+    /**
+     * Limit for lookups that wait, which outlast their slots and calls. One call has up to 10,000.
+     */
+    private static final long MAX_WAITING =
+            Math.max(10_000, Runtime.getRuntime().maxMemory() / (8 << 10));
+
+    private final AtomicInteger waiting = new AtomicInteger();
     private final int brokerId;
     private final ClusterView cluster;
     private final Replicas replicas;
@@ -46,7 +54,23 @@ public final class PartitionFinder implements Partitions {
         if (closed != null) {
             return CompletableFuture.completedFuture(new PartitionLookup.Failed(closed));
         }
-        if (known.isEmpty()) {
+        if (known.isPresent() && isReady(query, image)) {
+            return CompletableFuture.completedFuture(lookUp(query, image));
+        }
+        if (waiting.get() >= MAX_WAITING) {
+            return CompletableFuture.completedFuture(
+                    failed(
+                            LogError.OVERLOADED,
+                            MAX_WAITING
+                                    + " requests wait for unknown partitions or epochs, as many as this node's heap (-Xmx) allows"));
+        }
+        CompletableFuture<PartitionLookup> later = findLater(query, known.isPresent());
+        waiting.incrementAndGet();
+        return later.whenComplete((lookup, thrown) -> waiting.decrementAndGet());
+    }
+
+    private CompletableFuture<PartitionLookup> findLater(PartitionQuery query, boolean known) {
+        if (!known) {
             return cluster.confirmed(WAIT_FOR_CONTROLLER)
                     .thenApply(
                             confirmed ->
@@ -54,11 +78,9 @@ public final class PartitionFinder implements Partitions {
                                             .map(newer -> lookUp(query, newer))
                                             .orElseGet(() -> lookUpUnconfirmed(query)));
         }
-        if (!isReady(query, image)) {
-            return cluster.await(newer -> isReady(query, newer), WAIT_FOR_LEADER)
-                    .thenCompose(newer -> lookUpEpoch(query, newer));
-        }
-        return CompletableFuture.completedFuture(lookUp(query, image));
+
+        return cluster.await(newer -> isReady(query, newer), WAIT_FOR_LEADER)
+                .thenCompose(newer -> lookUpEpoch(query, newer));
     }
 
     /** Returns whether a wait for newer metadata is over. */

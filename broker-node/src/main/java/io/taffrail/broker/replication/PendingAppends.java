@@ -34,6 +34,10 @@ final class PendingAppends {
      */
     private static final long MAX_UNCOMMITTED_RECORDS = 1 << 20;
 
+    /** Limit for a batch after decompression. Several readers decode one at a time, with copies. */
+    private static final int MAX_DECOMPRESSED_BYTES =
+            (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 32);
+
     private final PartitionLog log;
     private final LeaderEpoch epoch;
     private final LeaderProgress progress;
@@ -72,7 +76,8 @@ final class PendingAppends {
             BooleanSupplier wanted) {
         long deadlineNanos = clock.nanoTime() + timeout.toNanos();
         PartitionLog.CheckedAppend checked =
-                log.checkAsLeader(batches, epoch.number(), expectedBaseOffset);
+                log.checkAsLeader(
+                        batches, epoch.number(), expectedBaseOffset, MAX_DECOMPRESSED_BYTES);
         return unwritten.add(() -> write(checked, acks, deadlineNanos), deadlineNanos, wanted);
     }
 
@@ -133,10 +138,23 @@ final class PendingAppends {
             onDurable(log.durableEndOffset());
         }
         if (last instanceof AppendResult.Rejected rejected) {
-            return new AppendTicket.Refused(rejected.failure(), results.size() - 1);
+            return new AppendTicket.Refused(namingTheHeap(rejected.failure()), results.size() - 1);
         }
         CommitWaiters waiters = acks == Acks.ALL ? committed : durable;
         return new AppendTicket.Accepted(results, waiters.await(endOffset, deadlineNanos));
+    }
+
+    private static LogFailure namingTheHeap(LogFailure failure) {
+        return failure.error() == LogError.BATCH_TOO_LARGE
+                        && String.valueOf(MAX_DECOMPRESSED_BYTES)
+                                .equals(failure.metadata().get("limit"))
+                ? new LogFailure(
+                        failure.error(),
+                        failure.message() + ", which is the limit for this node's heap (-Xmx)",
+                        failure.metadata(),
+                        failure.field(),
+                        failure.retryDelay())
+                : failure;
     }
 
     /**

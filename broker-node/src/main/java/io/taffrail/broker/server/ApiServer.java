@@ -14,6 +14,9 @@ import io.grpc.protobuf.services.ChannelzService;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionService;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -61,6 +64,9 @@ public final class ApiServer implements AutoCloseable {
     private final ConnectionLifetimes lifetimes;
     private final Redirects redirects = new Redirects(Clock.SYSTEM);
     private final EventLoops eventLoops = EventLoops.start();
+    private final ClientMemory memory = new ClientMemory();
+    private final PendingCalls pending =
+            new PendingCalls(Runtime.getRuntime().maxMemory() / 4, eventLoops.timer());
     private final HealthStatusManager health = new HealthStatusManager();
     private final List<String> healthNames = new ArrayList<>(List.of(OVERALL));
     private final Server server;
@@ -98,6 +104,8 @@ public final class ApiServer implements AutoCloseable {
                     guarded(ServerInterceptors.intercept(service, EndsWithConnection.always())));
         }
         builder.intercept(new UncaughtExceptions());
+        ResetLimit resets = new ResetLimit(limits.maxStreamsPerConnection(), Clock.SYSTEM);
+        builder.addTransportFilter(resets).intercept(resets);
         // Added last, so it runs first and also counts the answers of the other interceptor.
         builder.intercept(new CallCounting(observer, Clock.SYSTEM));
         this.server = builder.build();
@@ -143,7 +151,7 @@ public final class ApiServer implements AutoCloseable {
         InetSocketAddress address = new InetSocketAddress(listen.host(), listen.port());
         return SocketOptions.apply(NettyServerBuilder.forAddress(address))
                 .directExecutor()
-                .protocolNegotiator(new ApiNegotiator(security, new ClientMemory()))
+                .protocolNegotiator(new ApiNegotiator(security, memory))
                 .handshakeTimeout(HANDSHAKE.toMillis(), TimeUnit.MILLISECONDS)
                 .maxInboundMetadataSize(MAX_HEADER_BYTES)
                 .bossEventLoopGroup(eventLoops.acceptor())
@@ -151,7 +159,7 @@ public final class ApiServer implements AutoCloseable {
                 .channelFactory(this::listeningChannel)
                 .withChildOption(ChannelOption.ALLOCATOR, allocator)
                 .maxInboundMessageSize(Integer.MAX_VALUE) // RequestSize limits it instead
-                .addStreamTracerFactory(RequestSize.limitedTo(limits.maxRequestBytes()))
+                .addStreamTracerFactory(RequestSize.limitedTo(limits.maxRequestBytes(), pending))
                 .maxConcurrentCallsPerConnection(limits.maxStreamsPerConnection())
                 .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(PING_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
@@ -218,6 +226,20 @@ public final class ApiServer implements AutoCloseable {
     /** Calls {@code listener} several times a second while an event loop serves no connection. */
     public void whileStalled(Runnable listener) {
         eventLoops.whileStalled(listener);
+    }
+
+    /** Registers the metrics of the limits for clients. */
+    public void registerMetrics(MeterRegistry registry) {
+        Gauge.builder("taffrail.api.client.bytes", memory, ClientMemory::totalBytes)
+                .description(
+                        "Memory of the streams, slots, requests and unread responses of all clients")
+                .register(registry);
+        Gauge.builder("taffrail.api.pending.bytes", pending, PendingCalls::bytes)
+                .description("Memory of large unary calls in progress")
+                .register(registry);
+        FunctionCounter.builder("taffrail.api.evictions", memory, ClientMemory::evictions)
+                .description("Connections closed for their memory or their cancelled calls")
+                .register(registry);
     }
 
     /** Returns the number of open connections. */

@@ -67,6 +67,7 @@ final class MalformedRequests {
     private static final class GuardedCall<Q, R> extends ServerCall<Q, R> {
         private final ServerCall<Received<Q>, R> call;
         private final MethodDescriptor<Q, R> method;
+        private final RequestSize size = RequestSize.ofCurrentCall();
         private volatile boolean refused;
 
         GuardedCall(ServerCall<Received<Q>, R> call, MethodDescriptor<Q, R> method) {
@@ -76,6 +77,7 @@ final class MalformedRequests {
 
         synchronized void refuse(StatusRuntimeException answer) {
             refused = true;
+            size.onEnd(false);
             CallEnd.with(call, answer);
         }
 
@@ -100,6 +102,7 @@ final class MalformedRequests {
 
         @Override
         public synchronized void close(Status status, Metadata trailers) {
+            size.onEnd(false);
             if (!refused) {
                 call.close(status, trailers);
             }
@@ -193,12 +196,14 @@ final class MalformedRequests {
 
         @Override
         public void onCancel() {
+            call.size.onEnd(true);
             cancel();
         }
 
         /** Reports a refused call as cancelled, because its handler did not complete it. */
         @Override
         public void onComplete() {
+            call.size.onEnd(false);
             if (call.refused) {
                 cancel();
             } else {

@@ -3,6 +3,7 @@ package io.taffrail.broker.server;
 
 import io.grpc.Attributes;
 import io.grpc.Context;
+import io.grpc.InternalMetadata;
 import io.grpc.KnownLength;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -13,6 +14,7 @@ import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.connection.ClientMemory;
+import io.taffrail.broker.connection.ParsedSize;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.io.FilterInputStream;
@@ -31,28 +33,45 @@ final class RequestSize extends ServerStreamTracer {
     private static final Context.Key<RequestSize> OF_CALL = Context.key("request-size");
 
     /** Size up to which a request is harmless, however many fields it has. */
-    private static final int SMALL_BYTES = 1 << 10;
+    private static final int SMALL_BYTES = 128;
+
+    /** Size of headers that the estimate for each stream includes. */
+    private static final int USUAL_HEADER_BYTES = 2 << 10;
 
     private static final long MAX_PARSED_BYTES = Runtime.getRuntime().maxMemory() / 8;
 
     private final int maxBytes;
+    private final PendingCalls pending;
+    private final long headerBytes;
+    private long admittedBytes; // guarded by this
     private ClientMemory.Holding memory = ClientMemory.holding(Attributes.EMPTY);
     private boolean unary;
     private long keptBytes; // of a unary request, which its handler keeps until it answers
     private long bytes;
     private boolean closed;
+    private boolean ended; // guarded by this
     private Runnable refusal = () -> {};
 
-    private RequestSize(int maxBytes) {
+    private RequestSize(int maxBytes, PendingCalls pending, Metadata headers) {
+        this.pending = pending;
+        this.headerBytes = Math.max(0, sizeOf(headers) - USUAL_HEADER_BYTES);
         this.maxBytes = maxBytes;
     }
 
+    private static long sizeOf(Metadata headers) {
+        long size = 0;
+        for (byte[] part : InternalMetadata.serialize(headers)) {
+            size += part.length;
+        }
+        return size;
+    }
+
     /** Returns the factory with which a server measures all its calls. */
-    static ServerStreamTracer.Factory limitedTo(int maxBytes) {
+    static ServerStreamTracer.Factory limitedTo(int maxBytes, PendingCalls pending) {
         return new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-                return new RequestSize(maxBytes);
+                return new RequestSize(maxBytes, pending, headers);
             }
         };
     }
@@ -91,6 +110,7 @@ final class RequestSize extends ServerStreamTracer {
     public void serverCallStarted(ServerCallInfo<?, ?> call) {
         memory = ClientMemory.holding(call.getAttributes());
         unary = call.getMethodDescriptor().getType().clientSendsOneMessage();
+        hold();
     }
 
     @Override
@@ -113,7 +133,24 @@ final class RequestSize extends ServerStreamTracer {
     }
 
     private void hold() {
-        memory.set(closed ? 0 : bytes + 2 * keptBytes); // as received, and parsed
+        memory.set(closed ? 0 : headerBytes + bytes + 2 * keptBytes); // as received, and parsed
+    }
+
+    private synchronized void admit(
+            MethodDescriptor<?, ?> method, long encodedBytes, long parsedBytes) {
+        if (!ended) {
+            admittedBytes += pending.admit(method, encodedBytes, parsedBytes);
+        }
+    }
+
+    /**
+     * Called, on any thread, when the call is answered or cancelled. Only the first call counts.
+     */
+    synchronized void onEnd(boolean cancelled) {
+        if (!ended) {
+            ended = true;
+            pending.release(admittedBytes, cancelled);
+        }
     }
 
     /** Returns the answer to a message that is too large. */
@@ -130,7 +167,8 @@ final class RequestSize extends ServerStreamTracer {
     /**
      * Returns the stream of a message of the current call, which may then be parsed.
      *
-     * @throws StatusRuntimeException if decompressing or parsing makes it too large
+     * @throws StatusRuntimeException if decompressing or parsing makes it too large, or the node
+     *     has no room for it now
      */
     static InputStream limited(InputStream message, MethodDescriptor<?, ?> method, int maxBytes) {
         if (ofCurrentCall().memory.isEvicted()) {
@@ -147,8 +185,9 @@ final class RequestSize extends ServerStreamTracer {
                 throw StatusTranslator.toException(
                         LogFailure.of(
                                 LogError.REQUEST_TOO_LARGE,
-                                "a message of this call has too many fields for this node's heap; send less at a time"));
+                                "a message of this call has too many fields or too much text for this node's heap (-Xmx); send less at a time"));
             }
+            ofCurrentCall().admit(method, received.bytes().size(), parsedBytes);
             ofCurrentCall().inboundUncompressedSize(parsedBytes);
         }
         return received.asStream();

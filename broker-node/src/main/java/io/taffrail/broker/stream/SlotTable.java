@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.stream;
 
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -21,6 +23,8 @@ public final class SlotTable<S> {
     private final int maxSlots;
     private final Map<Integer, S> slots = new LinkedHashMap<>();
     private final Set<Integer> closed = new LinkedHashSet<>(); // the oldest first
+    private final Map<Integer, Long> unusual = new HashMap<>(); // bytes beyond OPEN_BYTES
+    private long unusualBytes;
     private Optional<Boolean> single = Optional.empty();
 
     public SlotTable(int maxSlots) {
@@ -75,6 +79,14 @@ public final class SlotTable<S> {
         slots.put(number, slot);
     }
 
+    /** Notes the memory of the options that a new slot keeps until it is closed. */
+    public void keeps(int number, long bytes) {
+        if (bytes > OPEN_BYTES) {
+            unusual.put(number, bytes - OPEN_BYTES);
+            unusualBytes += bytes - OPEN_BYTES;
+        }
+    }
+
     /** Replaces the open slot with this number. Has no effect if there is none. */
     public void replace(int number, S slot) {
         slots.replace(number, slot);
@@ -83,6 +95,7 @@ public final class SlotTable<S> {
     /** Removes a slot. Its number can be used again. */
     public void close(int number) {
         slots.remove(number);
+        unusualBytes -= Objects.requireNonNullElse(unusual.remove(number), 0L);
         closed.add(number);
         if (closed.size() > maxSlots) {
             Iterator<Integer> oldest = closed.iterator();
@@ -95,11 +108,13 @@ public final class SlotTable<S> {
     public List<S> removeAll() {
         List<S> all = all();
         slots.clear();
+        unusual.clear();
+        unusualBytes = 0;
         return all;
     }
 
     /** Returns an estimate of the heap that the slots occupy. */
     public long heapBytes() {
-        return slots.size() * OPEN_BYTES + closed.size() * CLOSED_BYTES;
+        return slots.size() * OPEN_BYTES + closed.size() * CLOSED_BYTES + unusualBytes;
     }
 }

@@ -23,6 +23,7 @@ import javax.net.ssl.SSLSocket;
 public final class RudeConnection implements AutoCloseable {
     private static final int DATA = 0;
     private static final int HEADERS = 1;
+    private static final int RST_STREAM = 3;
     private static final int SETTINGS = 4;
     private static final int CONTINUATION = 9;
     private static final int END_STREAM = 1;
@@ -119,6 +120,11 @@ public final class RudeConnection implements AutoCloseable {
 
     public void halfClose() throws IOException {
         frame(DATA, END_STREAM, stream, new byte[0]);
+    }
+
+    /** Cancels the last call. */
+    public void reset() throws IOException {
+        frame(RST_STREAM, 0, stream, new byte[] {0, 0, 0, 8});
     }
 
     private void frames(int firstType, int laterType, int lastFlags, byte[] bytes)

@@ -24,6 +24,17 @@ public final class BatchValidator {
         this.limits = limits;
     }
 
+    /**
+     * Returns a validator with a lower limit after decompression, but not below that of entries.
+     */
+    public BatchValidator decompressingAtMost(int bytes) {
+        int limit = Math.max(bytes, limits.maxEntryBytes());
+        return limit >= limits.maxDecompressedBytes()
+                ? this
+                : new BatchValidator(
+                        new BatchLimits(limits.maxEntryBytes(), limit, limits.keyRequired()));
+    }
+
     /** Returns the first fault of a batch, or empty if it is valid. */
     public Optional<LogFailure> validate(ProducedBatch batch) {
         Optional<LogFailure> fault = checkSize(batch);
