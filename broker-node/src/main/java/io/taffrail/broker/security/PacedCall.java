@@ -80,7 +80,12 @@ final class PacedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements 
 
     @Override
     public synchronized void close(Status status, Metadata trailers) {
-        if (held == null) {
+        if (released
+                && status
+                        .isOk()) { // gRPC logs a stack trace for a unary call that succeeds without
+                                   // its response.
+            super.close(Status.CANCELLED, trailers);
+        } else if (held == null) {
             super.close(status, trailers);
         } else {
             heldClose = () -> super.close(status, trailers);

@@ -68,7 +68,8 @@ class AbuseIT {
     @BeforeEach
     @AfterEach
     void anotherClientIsServed() throws IOException {
-        assertThat(node.process().log()).doesNotContain("OutOfMemory", "OutOfDirectMemory");
+        assertThat(node.process().log())
+                .doesNotContain("OutOfMemory", "OutOfDirectMemory", "Completed without a response");
         assertThat(
                         polite.append(
                                         AppendRequest.newBuilder()
