@@ -319,7 +319,8 @@ public final class PartitionLog implements AutoCloseable {
      * Does the part of {@link #appendAsLeader(List, int, OptionalLong)} that needs neither the lock
      * nor the disk, and returns the rest.
      *
-     * @param maxDecompressedBytes limit for a compressed batch, in addition to that of the settings
+     * @param maxDecompressedBytes limit for the records of a batch, in addition to that of the
+     *     settings
      */
     public CheckedAppend checkAsLeader(
             List<ProducedBatch> batches,

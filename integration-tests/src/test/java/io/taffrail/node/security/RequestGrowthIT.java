@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.common.util.concurrent.Futures;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.grpc.ManagedChannel;
@@ -25,6 +26,7 @@ import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
+import io.taffrail.client.admin.NewTopic;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
@@ -38,6 +40,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -185,9 +188,29 @@ class RequestGrowthIT {
                 .hasMessageContaining("-Xmx");
     }
 
+    @Test
+    void survivesParallelReadsOfTheLargestBatchThatItAccepts() throws Exception {
+        assertThatThrownBy(() -> produceAndRead("too-large", new byte[15_000_000], List.of()))
+                .hasMessageContaining("-Xmx");
+        produceAndRead("large", new byte[3_900_000], List.of());
+        ReadRequest read = ReadRequest.newBuilder().setTopic("large").build();
+        var reader =
+                LogServiceGrpc.newFutureStub(node.channel(node.administrator()))
+                        .withDeadlineAfter(60, SECONDS);
+        var reads = IntStream.range(0, 12).mapToObj(n -> reader.read(read)).toList();
+        // The node may close this connection for its memory, but must serve the others afterwards.
+        Futures.successfulAsList(reads).get();
+    }
+
+    private static void createWithLargestBatches(String topic) {
+        node.admin()
+                .createTopic(NewTopic.named(topic).withConfig("max.message.bytes", "16000000"))
+                .join();
+    }
+
     private void produceAndRead(String topic, byte[] value, List<RecordHeader> headers)
             throws Exception {
-        node.createTopics(topic);
+        createWithLargestBatches(topic);
         ProducedBatch batch =
                 new RecordBatchBuilder(Compression.GZIP)
                         .append(System.currentTimeMillis(), null, value, headers)

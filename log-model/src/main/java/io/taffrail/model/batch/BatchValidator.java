@@ -24,11 +24,8 @@ public final class BatchValidator {
         this.limits = limits;
     }
 
-    /**
-     * Returns a validator with a lower limit after decompression, but not below that of entries.
-     */
-    public BatchValidator decompressingAtMost(int bytes) {
-        int limit = Math.max(bytes, limits.maxEntryBytes());
+    /** Returns a validator with a lower limit after decompression. */
+    public BatchValidator decompressingAtMost(int limit) {
         return limit >= limits.maxDecompressedBytes()
                 ? this
                 : new BatchValidator(
