@@ -124,7 +124,7 @@ class ControllerNodeTest {
                             .setAlterTopicConfig(
                                     AlterTopicConfigRequest.newBuilder()
                                             .setTopic("t")
-                                            .putConfigs("retention.ms", "1".repeat(4_150_000)))
+                                            .putConfigs("any", "1".repeat(4_150_000)))
                             .build();
             assertThat(catchThrowable(() -> controller.blocking().administer(change)))
                     .hasMessageStartingWith("INVALID_ARGUMENT")
