@@ -53,19 +53,19 @@ final class PlantedBugsSimulationTest {
      */
     private static long knownSeed(PlantedBug bug) {
         return switch (bug) {
-            case STALE_ACKNOWLEDGEMENT -> 102;
-            case BROKER_EPOCH_IGNORED -> 56;
-            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 3;
+            case STALE_ACKNOWLEDGEMENT -> 269;
+            case BROKER_EPOCH_IGNORED -> 2;
+            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 8;
             case DUPLICATE_ANSWERED_EARLY -> 2;
             case TORN_TAIL_TAKEN_FOR_HARMLESS -> 13;
             case ACKNOWLEDGED_BEFORE_FSYNC -> 3;
-            case LEADER_EPOCH_IGNORED -> 27;
-            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> 5;
-            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 45;
+            case LEADER_EPOCH_IGNORED -> 9;
+            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> 4;
+            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 15;
             case JOINS_BEFORE_IT_HAS_EVERYTHING -> 4;
             case TOMBSTONES_WAIT_FOR_NOBODY -> 6;
-            case COMMITTED_RECORDS_TRUNCATED -> 41;
-            case NO_FSYNC_AFTER_RECOVERY -> 15;
+            case COMMITTED_RECORDS_TRUNCATED -> 32;
+            case NO_FSYNC_AFTER_RECOVERY -> 5;
             default -> 1;
         };
     }
