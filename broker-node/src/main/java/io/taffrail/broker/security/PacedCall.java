@@ -80,10 +80,8 @@ final class PacedCall<Q, R> extends SimpleForwardingServerCall<Q, R> implements 
 
     @Override
     public synchronized void close(Status status, Metadata trailers) {
-        if (released
-                && status
-                        .isOk()) { // gRPC logs a stack trace for a unary call that succeeds without
-                                   // its response.
+        if (released && status.isOk()) {
+            // gRPC logs a stack trace for a unary call that succeeds without its response.
             super.close(Status.CANCELLED, trailers);
         } else if (held == null) {
             super.close(status, trailers);
