@@ -7,6 +7,7 @@ import io.taffrail.testsupport.BuildSlice;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,6 +38,15 @@ final class ClusterSimulationTest {
     @Test
     void keepsWhatItAcknowledgedWithOneReplica() {
         runSlice(3, MOST_SEEDS / 2, SimOptions.ALONE, SimFault.ofOneBroker());
+    }
+
+    /** In this seed, the active controller shrinks an ISR and is killed before the next check. */
+    @Test
+    void checksWithTheLastDecisionOfAKilledController() {
+        Set<SimFault> faults =
+                EnumSet.of(SimFault.KILL, SimFault.ISOLATION, SimFault.PAIR_CUT, SimFault.DELAY);
+        requireNoneWrong(
+                wrong(SimRun.of(2, SimOptions.USUAL, PlantedBug.NONE, faults, FAULTS_LAST)));
     }
 
     /** I6: followers know better than a leader whose disk is not what it was. */

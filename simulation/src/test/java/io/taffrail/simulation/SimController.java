@@ -39,6 +39,7 @@ public final class SimController extends SimNode {
     private final ControllerSettings settings;
     private int firstFeatureLevel = FeatureLevel.MAX;
     private Optional<ControllerServices> services = Optional.empty();
+    private Optional<ControllerState> lastState = Optional.empty();
 
     SimController(SimWorld world, SimRaft raft, int id, PlantedBug bug) {
         super(world, id);
@@ -115,6 +116,7 @@ public final class SimController extends SimNode {
 
     @Override
     void ended() {
+        lastState = state();
         services = Optional.empty();
     }
 
@@ -128,9 +130,12 @@ public final class SimController extends SimNode {
         return services.filter(each -> isUp() && each.active()).isPresent();
     }
 
-    /** Returns the state that it has applied, or empty while it is down. */
+    /**
+     * Returns the state that it has applied, also if it has ended since. Empty before its first
+     * start.
+     */
     public Optional<ControllerState> state() {
-        return services.map(each -> each.quorum().state());
+        return services.map(each -> each.quorum().state()).or(() -> lastState);
     }
 
     @Override
