@@ -54,7 +54,7 @@ final class PlantedBugsSimulationTest {
     private static long knownSeed(PlantedBug bug) {
         return switch (bug) {
             case STALE_ACKNOWLEDGEMENT -> 269;
-            case BROKER_EPOCH_IGNORED -> 2;
+            case BROKER_EPOCH_IGNORED -> 88;
             case MIN_ISR_OF_THE_MAXIMAL_ISR -> 8;
             case DUPLICATE_ANSWERED_EARLY -> 2;
             case TORN_TAIL_TAKEN_FOR_HARMLESS -> 13;
