@@ -68,7 +68,7 @@ class DiskSetBackIT {
         observer.awaitInSync(2, TOPIC);
         assertThat(consume()).isEqualTo(values(0, 201));
         assertThat(cluster.node(LEADER).process().log())
-                .contains("its disk was probably set back to an earlier state");
+                .contains("Its disk was probably set back to an earlier state");
         operator.awaitHealthy();
     }
 
