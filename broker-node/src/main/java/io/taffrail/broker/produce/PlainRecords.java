@@ -50,7 +50,7 @@ record PlainRecords(
      */
     List<ProducedBatch> batches(int maxBatchBytes) throws RefusedException {
         if (undivided) {
-            return List.of(whole());
+            return List.of(batch(0, count));
         }
         List<ProducedBatch> batches = new ArrayList<>();
         add(0, count, maxBatchBytes, batches);
@@ -74,11 +74,6 @@ record PlainRecords(
         return batch.entryBytes();
     }
 
-    /** Builds one batch of all records, even if it exceeds the limit. */
-    ProducedBatch whole() throws RefusedException {
-        return batch(0, count);
-    }
-
     /** Splits records that take {@code bytes} as one batch, which exceeds the limit. */
     private void split(int from, int to, int bytes, int maxBatchBytes, List<ProducedBatch> batches)
             throws RefusedException {
@@ -95,7 +90,7 @@ record PlainRecords(
     }
 
     private ProducedBatch batch(int from, int to) throws RefusedException {
-        // One buffer of the right size. Growing and copying it would take three times the memory.
+        // Sizes the buffer first, because growing it would take three times the memory.
         long bytes = 0;
         for (int i = from; i < to; i++) {
             bytes += request.get(indexes.applyAsInt(i)).getSerializedSize() + RECORD_OVERHEAD_BYTES;

@@ -50,7 +50,7 @@ public final class NodeSecurity implements AutoCloseable {
     /**
      * Reads the configured files.
      *
-     * @param host host at which clients are told to reach this node
+     * @param host host that this node advertises to clients
      * @param metadata returns this node's current metadata, once it serves calls
      * @throws IOException if a file cannot be used; the message is for the operator
      */

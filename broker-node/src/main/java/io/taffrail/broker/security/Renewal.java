@@ -15,7 +15,7 @@ import javax.net.ssl.X509TrustManager;
  * Change from the TLS files in use to new ones that are sound in themselves. What worked until now
  * shows what clients and other nodes rely on.
  *
- * @param host host at which clients are told to reach this node
+ * @param host host that this node advertises to clients
  */
 record Renewal(NodeTls inUse, NodeTls next, String host) {
     /** Throws if the change would lock out clients or other nodes. */
