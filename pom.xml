@@ -25,8 +25,8 @@
     <module>ratis-controller</module>
     <module>broker-node</module>
     <module>controller-tests</module>
-    <module>client</module>
-    <module>client-shaded</module>
+    <module>clients/java</module>
+    <module>clients/java-shaded</module>
     <module>cli</module>
     <module>simulation</module>
     <module>dist</module>

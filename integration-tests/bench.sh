@@ -81,7 +81,7 @@ case $command in
             -cp "$(class_path)" io.taffrail.benchmark.security.SecurityBenchmark "$@"
         ;;
     compare)
-        [[ -f $class_path_file && -z $(find "$root"/*/src/main -newer "$class_path_file" -print -quit) ]] || build
+        [[ -f $class_path_file && -z $(find "$root"/{*,*/*}/src/main -newer "$class_path_file" -print -quit) ]] || build
         "$root/bin/taffrail-train" # also builds what the launcher lacks, before any time is measured
         kafka=$(kafka_jars)
         # shellcheck disable=SC2046,SC2086

@@ -38,7 +38,7 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
-      <directory>../examples/python</directory>
+      <directory>../clients/python/examples</directory>
       <outputDirectory>examples/python</outputDirectory>
       <includes>
         <include>*.py</include>

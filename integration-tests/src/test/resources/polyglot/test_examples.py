@@ -16,7 +16,7 @@ from taffrail.v1 import log_service_pb2_grpc
 
 from failures import TRAILER
 
-sys.path.append("../examples/python")
+sys.path.append("../clients/python/examples")
 import consumer
 import producer
 

@@ -22,7 +22,7 @@ public final class NamedTests {
 
     /** Finds the test classes of all modules. */
     public NamedTests() throws IOException {
-        try (Stream<Path> modules = Files.list(Path.of(".."))) {
+        try (Stream<Path> modules = Files.walk(Path.of(".."), 2)) {
             for (Path module : modules.map(each -> each.resolve("src/test/java")).toList()) {
                 if (Files.isDirectory(module)) {
                     try (Stream<Path> files = Files.walk(module)) {

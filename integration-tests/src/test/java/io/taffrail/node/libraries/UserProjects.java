@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -17,6 +18,10 @@ import java.util.stream.Collectors;
 final class UserProjects {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final String VERSION = System.getProperty("taffrail.version");
+
+    /** Folders of the modules that are not named after their artifact. */
+    private static final Map<String, String> FOLDERS =
+            Map.of("client", "clients/java", "client-shaded", "clients/java-shaded");
 
     private static final String POM =
             """
@@ -114,7 +119,8 @@ final class UserProjects {
     String classPath(Project project) throws IOException {
         List<String> entries = new ArrayList<>();
         for (String module : project.modules()) {
-            Path jar = ROOT.resolve(Path.of(module, "target", module + "-" + VERSION + ".jar"));
+            String home = FOLDERS.getOrDefault(module, module);
+            Path jar = ROOT.resolve(Path.of(home, "target", module + "-" + VERSION + ".jar"));
             if (!Files.exists(jar)) {
                 Command.skip(jar + " is not built: run mvn verify");
             }

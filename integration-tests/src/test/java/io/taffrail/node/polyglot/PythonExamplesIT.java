@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class PythonExamplesIT {
     private static final Path EXAMPLES =
-            Path.of("..", "examples", "python").toAbsolutePath().normalize();
+            Path.of("..", "clients", "python", "examples").toAbsolutePath().normalize();
     private static final String TOPIC = "copied";
     private static final int BETWEEN_RESTARTS = 50;
 
