@@ -30,7 +30,7 @@
     <module>cli</module>
     <module>simulation</module>
     <module>dist</module>
-    <module>deploy-tests</module>
+    <module>deploy/tests</module>
     <module>integration-tests</module>
   </modules>
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests of the Helm chart and of the plain manifest that is generated from it. */
 final class ChartTest {
-    private static final Path FOLDER = Path.of("..", "deploy", "kubernetes");
+    private static final Path FOLDER = Path.of("..", "kubernetes");
     private static final String EVERY_VALUE = "--values=src/test/resources/every-value.yaml";
 
     @BeforeAll

@@ -7,6 +7,7 @@
     <groupId>io.taffrail</groupId>
     <artifactId>taffrail</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>deploy-tests</artifactId>
   <name>Taffrail: deploy-tests</name>
