@@ -20,18 +20,18 @@
     <module>log-model</module>
     <module>grpc-api</module>
     <module>log-store</module>
-    <module>test-support</module>
-    <module>store-tests</module>
+    <module>integration-tests/support</module>
+    <module>integration-tests/store</module>
     <module>ratis-controller</module>
     <module>broker-node</module>
-    <module>controller-tests</module>
+    <module>integration-tests/controller</module>
     <module>clients/java</module>
     <module>clients/java-shaded</module>
     <module>cli</module>
-    <module>simulation</module>
+    <module>integration-tests/simulation</module>
     <module>dist</module>
     <module>deploy/tests</module>
-    <module>integration-tests</module>
+    <module>integration-tests/processes</module>
   </modules>
 
   <properties>

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node;
+
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.taffrail.model.HostPort;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+
+/**
+ * Released build of Taffrail. It is compiled from the history of this repository, into a cache
+ * outside of the checkout. Later runs use the same build.
+ */
+public final class ReleasedBuild {
+    private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
+    private static final int BUILD_MINUTES = 20;
+
+    private final Path home;
+
+    private ReleasedBuild(Path home) {
+        this.home = home;
+    }
+
+    /** Compiles the released build if necessary. Skips the test if its commit is not available. */
+    public static ReleasedBuild orSkip(Release release) throws IOException, InterruptedException {
+        String commit = release.commit();
+        Path home = cache().resolve("released-" + commit);
+        if (!Files.exists(home.resolve("pom.xml"))) {
+            assumeTrue(
+                    run(ROOT, "git", "cat-file", "-e", commit + "^{commit}").isEmpty(),
+                    "the released commit "
+                            + commit
+                            + " is not in this clone: run the test in a clone with the whole"
+                            + " history (git fetch --unshallow)");
+            Files.createDirectories(home.getParent());
+            // Forced, because git may still list a cache that was deleted.
+            require(run(ROOT, "git", "worktree", "add", "-f", "--detach", home.toString(), commit));
+        }
+        require(run(home, "bin/taffrail", "version")); // builds it if necessary
+        return new ReleasedBuild(home);
+    }
+
+    private static Path cache() {
+        String configured = System.getenv("XDG_CACHE_HOME");
+        Path caches =
+                configured == null || configured.isEmpty()
+                        ? Path.of(System.getProperty("user.home"), ".cache")
+                        : Path.of(configured);
+        return caches.resolve("taffrail");
+    }
+
+    /** Returns the class path of the released program. */
+    public String classPath() throws IOException {
+        Path target = home.resolve(Path.of("cli", "target"));
+        try (Stream<Path> files = Files.list(target)) {
+            Path jar =
+                    files.filter(file -> file.getFileName().toString().matches("cli-.*\\.jar"))
+                            .findFirst()
+                            .orElseThrow();
+            return jar + File.pathSeparator + Files.readString(target.resolve("classpath")).strip();
+        }
+    }
+
+    /** Returns a command that runs the released program. The caller adds the main class. */
+    public List<String> java() throws IOException {
+        List<String> java = new ArrayList<>(JavaCommand.of(NodeProcess.SHORT_LIVED));
+        java.addAll(List.of("-cp", classPath()));
+        return java;
+    }
+
+    /** Runs a command of the released program to its end. */
+    public Outcome run(HostPort bootstrap, String... arguments)
+            throws IOException, InterruptedException {
+        List<String> command = java();
+        command.addAll(List.of("io.taffrail.cli.Main", "--bootstrap", bootstrap.toString()));
+        command.addAll(List.of(arguments));
+        return execute(home, command);
+    }
+
+    /** Returns a text file of the released commit. */
+    public String read(String file) throws IOException {
+        return Files.readString(home.resolve(file));
+    }
+
+    /** Result of a command: its exit code, and what it wrote to stdout and stderr. */
+    public record Outcome(int exitCode, String out) {}
+
+    private static void require(Optional<String> failure) {
+        failure.ifPresent(
+                why -> {
+                    throw new AssertionError(why);
+                });
+    }
+
+    /** Runs a command, and returns its output if it fails. */
+    private static Optional<String> run(Path directory, String... command)
+            throws IOException, InterruptedException {
+        Outcome outcome = execute(directory, List.of(command));
+        return outcome.exitCode() == 0
+                ? Optional.empty()
+                : Optional.of(String.join(" ", command) + ": " + outcome.out());
+    }
+
+    private static Outcome execute(Path directory, List<String> command)
+            throws IOException, InterruptedException {
+        Path output = Files.createTempFile("released-build", ".txt");
+        try {
+            ProcessBuilder builder =
+                    new ProcessBuilder(command)
+                            .directory(directory.toFile())
+                            .redirectErrorStream(true)
+                            .redirectOutput(output.toFile());
+            builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+            Process process = builder.start();
+            if (!process.waitFor(BUILD_MINUTES, TimeUnit.MINUTES)) {
+                process.destroyForcibly();
+                throw new AssertionError(String.join(" ", command) + " does not end");
+            }
+            return new Outcome(process.exitValue(), Files.readString(output));
+        } finally {
+            Files.delete(output);
+        }
+    }
+}

@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.polyglot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.Election;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.cluster.ClusterNode;
+import io.taffrail.cluster.ClusterOptions;
+import io.taffrail.cluster.ClusterProcesses;
+import io.taffrail.model.batch.Partitioner;
+import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.node.Command;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the producer and the consumer that the README offers as examples, unchanged. */
+@Timeout(300)
+class PythonExamplesIT {
+    private static final Path EXAMPLES =
+            Path.of("../..", "clients", "python", "examples").toAbsolutePath().normalize();
+    private static final String TOPIC = "copied";
+    private static final int BETWEEN_RESTARTS = 50;
+
+    private final List<Process> processes = new ArrayList<>();
+    @TempDir private Path folder;
+
+    @BeforeAll
+    static void install() throws IOException {
+        var unused = Python.ready();
+    }
+
+    @AfterEach
+    void endProcesses() {
+        processes.forEach(Process::destroyForcibly);
+    }
+
+    @Test
+    void passRuffAndMypy() throws IOException {
+        for (Command check :
+                List.of(
+                        Python.tool(EXAMPLES, "ruff", "check", "--no-cache"),
+                        Python.tool(EXAMPLES, "ruff", "format", "--no-cache", "--diff"),
+                        Python.tool(EXAMPLES, "mypy", "--cache-dir", Python.cache(), "."))) {
+            Command.Outcome outcome = check.run();
+            assertThat(outcome.exitCode()).as(outcome.output()).isZero();
+        }
+    }
+
+    /**
+     * Stops a leader, then kills the next one, which also coordinates the groups. Then restarts the
+     * consumer.
+     */
+    @Test
+    void storeAndReadEachLineOnceWhileLeadersRestart() throws Exception {
+        try (ClusterProcesses cluster =
+                        ClusterProcesses.start(
+                                folder.resolve("cluster"), ClusterOptions.combined(3));
+                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap())) {
+            NewTopic topic = NewTopic.named(TOPIC).withAssignments(List.of(List.of(0, 1, 2)));
+            TaffrailClient.await(client.admin().createTopic(topic));
+            Path read = folder.resolve("read");
+            Process consumer = consumer(cluster, read);
+            NumberedLines lines = new NumberedLines(producer(cluster), 0);
+
+            List<Path> shared = List.of(folder.resolve("first"), folder.resolve("second"));
+            groupConsumer(cluster, EXAMPLES.resolve("group_consumer.py"), shared.get(0));
+            groupConsumer(
+                    cluster,
+                    Files.writeString(folder.resolve("readme.py"), ReadmeCommands.groupConsumer()),
+                    shared.get(1));
+            awaitMore(read);
+            ClusterNode planned = leader(cluster, client);
+            assertThat(planned.terminate()).isZero();
+            planned.start();
+            awaitMore(read);
+            ClusterNode crashed = leader(cluster, client);
+            for (Path output : shared) {
+                moveCoordinator(client, output.getFileName().toString(), crashed);
+            }
+            crashed.kill();
+
+            awaitMore(read);
+            int sent = lines.end();
+            assertRead(read, 0, sent);
+            for (Path output : shared) {
+                assertReadInGroup(output, sent);
+            }
+
+            Deadline.await("position " + sent + " is saved", () -> savedPosition(sent));
+            consumer.destroyForcibly().waitFor();
+            NumberedLines later = new NumberedLines(producer(cluster), sent);
+            Path readLater = folder.resolve("read-later");
+            var unused = consumer(cluster, readLater);
+            awaitMore(readLater);
+            assertRead(readLater, sent, later.end());
+        }
+    }
+
+    private Process producer(ClusterProcesses cluster) throws IOException {
+        return start(
+                Python.program(EXAMPLES.resolve("producer.py"), cluster.bootstrap(), TOPIC)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD));
+    }
+
+    private Process consumer(ClusterProcesses cluster, Path output) throws IOException {
+        return start(
+                Python.program(
+                                EXAMPLES.resolve("consumer.py"),
+                                cluster.bootstrap(),
+                                TOPIC,
+                                folder.resolve("position").toString())
+                        .redirectOutput(output.toFile()));
+    }
+
+    /** Starts the only member of a group that has the name of its output. */
+    private void groupConsumer(ClusterProcesses cluster, Path program, Path output)
+            throws Exception {
+        start(
+                Python.program(
+                                program,
+                                "ipv4:" + cluster.bootstrap(),
+                                TOPIC,
+                                output.getFileName().toString())
+                        .redirectOutput(output.toFile()));
+        Deadline.await("the member reads", () -> Files.size(output) > 0);
+    }
+
+    private static void moveCoordinator(TaffrailClient client, String group, ClusterNode to)
+            throws Exception {
+        Deadline.await(
+                "node " + to.id() + " coordinates " + group,
+                () -> {
+                    var partitions =
+                            TaffrailClient.await(client.admin().describeTopic(TopicEntry.GROUPS))
+                                    .partitions();
+                    int partition =
+                            Partitioner.partitionOf(
+                                    group.getBytes(StandardCharsets.UTF_8), partitions.size());
+                    TaffrailClient.await(
+                            client.admin()
+                                    .electLeaders(
+                                            new Election(
+                                                    Election.Type.CLEAN,
+                                                    List.of(
+                                                            PartitionRef.of(
+                                                                    TopicEntry.GROUPS, partition)),
+                                                    OptionalInt.of(to.id()))));
+                    return partitions.get(partition).leaderId().equals(OptionalInt.of(to.id()));
+                });
+    }
+
+    /** Checks that a member printed every line. After a failure, some repeat. */
+    private static void assertReadInGroup(Path output, int to) throws Exception {
+        List<String> all = IntStream.range(0, to).mapToObj(NumberedLines::line).toList();
+        Deadline.await(
+                "the group has read all lines",
+                () -> Set.copyOf(Files.readAllLines(output)).containsAll(all));
+    }
+
+    private Process start(ProcessBuilder program) throws IOException {
+        Process process = program.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        processes.add(process);
+        return process;
+    }
+
+    private static ClusterNode leader(ClusterProcesses cluster, TaffrailClient client)
+            throws Exception {
+        AtomicInteger leader = new AtomicInteger();
+        Deadline.await(
+                "the partition has a leader",
+                () -> {
+                    var topic = TaffrailClient.await(client.admin().describeTopic(TOPIC));
+                    leader.set(topic.partitions().get(0).leaderId().orElse(-1));
+                    return leader.get() >= 0;
+                });
+        return cluster.node(leader.get());
+    }
+
+    private static void awaitMore(Path read) throws Exception {
+        long target = Files.size(read) + BETWEEN_RESTARTS * NumberedLines.BYTES;
+        Deadline.await("more lines are read", () -> Files.size(read) >= target);
+    }
+
+    private static void assertRead(Path read, int from, int to) throws Exception {
+        long bytes = (to - from) * NumberedLines.BYTES;
+        Deadline.await("all lines are read", () -> Files.size(read) >= bytes);
+        assertThat(Files.readAllLines(read))
+                .isEqualTo(IntStream.range(from, to).mapToObj(NumberedLines::line).toList());
+    }
+
+    private boolean savedPosition(int offset) throws IOException {
+        return Files.readString(folder.resolve("position")).contains("\"" + offset + "\"");
+    }
+
+    /**
+     * Thread that writes numbered lines to a program, a hundred per second. More lines would only
+     * take CPU time.
+     */
+    private static final class NumberedLines {
+        /** Length of a line. Lines are long, so that the pipe holds only a few. */
+        static final long BYTES = 400;
+
+        private static final long PAUSE_NANOS = 10_000_000;
+
+        private final Process program;
+        private final Thread writing;
+        private volatile boolean ending;
+        private int next;
+
+        NumberedLines(Process program, int first) {
+            this.program = program;
+            this.next = first;
+            this.writing = new Thread(this::write, "numbered-lines");
+            writing.start();
+        }
+
+        static String line(int number) {
+            return String.format(Locale.ROOT, "%0" + (BYTES - 1) + "d", number);
+        }
+
+        private void write() {
+            try (Writer lines = program.outputWriter(StandardCharsets.UTF_8)) {
+                while (!ending) {
+                    lines.write(line(next) + "\n");
+                    next++;
+                    LockSupport.parkNanos(PAUSE_NANOS);
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e); // the program ended, which end() reports
+            }
+        }
+
+        /** Returns the number after the last one, once the program has ended well. */
+        int end() throws InterruptedException {
+            ending = true;
+            Deadline.join(writing);
+            assertThat(program.waitFor(60, TimeUnit.SECONDS)).as("the producer ends").isTrue();
+            assertThat(program.exitValue()).isZero();
+            return next;
+        }
+    }
+}
