@@ -32,6 +32,7 @@
     <module>dist</module>
     <module>deploy/tests</module>
     <module>integration-tests/processes</module>
+    <module>integration-tests/benchmarks</module>
   </modules>
 
   <properties>

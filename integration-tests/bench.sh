@@ -15,14 +15,15 @@ set -euo pipefail
 
 here=$(CDPATH= cd -P -- "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(dirname "$here")
-class_path_file=$here/processes/target/benchmark-class-path
+module=$here/benchmarks
+class_path_file=$module/target/benchmark-class-path
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 
 build() {
     # One call of Maven, so that the modules of this tree are measured, not what was installed. Each
     # module gets such a file; that of this one is used.
     # shellcheck disable=SC2086
-    (cd "$root" && mvn -q ${MVN_ARGS:-} -pl :integration-tests -am package -Dmaven.test.skip=true \
+    (cd "$root" && mvn -q ${MVN_ARGS:-} -pl :benchmarks -am package -Dmaven.test.skip=true \
         dependency:build-classpath -DincludeScope=runtime -Dmdep.outputFile=target/benchmark-class-path)
     touch "$class_path_file" # Maven leaves it alone if its content is the same
 }
@@ -31,17 +32,19 @@ build() {
 kafka_jars() {
     local version folder
     version=$(sed -n 's/.*<kafka.version>\([^<]*\)<.*/\1/p' "$root/pom.xml")
-    folder=$here/processes/target/kafka-$version
+    folder=$module/target/kafka-$version
     if [[ ! -d $folder ]]; then
         # shellcheck disable=SC2086
-        mvn -q -B ${MVN_ARGS:-} -f "$here/kafka-broker.xml" dependency:copy-dependencies \
+        mvn -q -B ${MVN_ARGS:-} -f "$module/kafka-broker.xml" dependency:copy-dependencies \
             -Dkafka.version="$version" -DoutputDirectory="$folder" >&2 || return
     fi
     echo "$folder"
 }
 
+# Prints only jars, because the nodes of a benchmark start faster with them (ClassArchive).
 class_path() {
-    echo "$here/processes/target/classes:$(cat "$class_path_file")"
+    local jars=("$module"/target/benchmarks-*.jar)
+    echo "${jars[0]}:$(cat "$class_path_file")"
 }
 
 jvm_args() {

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>integration-tests</artifactId>
   <name>Taffrail: integration-tests</name>
-  <description>Tests with real processes, the architecture test, and benchmarks</description>
+  <description>Drivers of real node processes, the tests that use them, and the architecture test</description>
 
   <properties>
     <test.forks>3</test.forks> <!-- these tests wait for processes, disks and timeouts a third of the time -->
@@ -45,14 +45,6 @@
     <dependency>
       <groupId>io.taffrail</groupId>
       <artifactId>client</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-clients</artifactId>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
@@ -129,66 +121,6 @@
           </systemPropertyVariables>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <configuration>
-          <annotationProcessorPaths>
-            <!-- writes the code around each @Benchmark, and the list by which JMH finds it -->
-            <path>
-              <groupId>org.openjdk.jmh</groupId>
-              <artifactId>jmh-generator-annprocess</artifactId>
-              <version>${jmh.version}</version>
-            </path>
-          </annotationProcessorPaths>
-        </configuration>
-      </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- mvn verify -Pspeed -DskipTests: fails if a throughput is far below its usual multiple of Kafka's -->
-      <id>speed</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-dependency-plugin</artifactId>
-            <executions>
-              <execution>
-                <!-- so that bench.sh starts no second build -->
-                <phase>package</phase>
-                <goals>
-                  <goal>build-classpath</goal>
-                </goals>
-                <configuration>
-                  <includeScope>runtime</includeScope>
-                  <outputFile>target/benchmark-class-path</outputFile>
-                  <regenerateFile>true</regenerateFile>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <version>${exec-maven-plugin.version}</version>
-            <executions>
-              <execution>
-                <phase>verify</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>${project.basedir}/../bench.sh</executable>
-                  <commandlineArgs>compare --pairs 1 --only produce,produce_16k,consume --at-least 0.8</commandlineArgs>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -56,7 +56,6 @@ class ArchitectureTest {
                     .layer("tests")
                     .definedBy(
                             "io.taffrail.testsupport..",
-                            "io.taffrail.benchmark..",
                             "io.taffrail.cluster..",
                             "io.taffrail.node..")
                     .whereLayer("model")
