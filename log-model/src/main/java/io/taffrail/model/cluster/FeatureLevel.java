@@ -31,6 +31,12 @@ public final class FeatureLevel {
     /** Level at which the registration of a new process brings its offline directory back (P18). */
     public static final int DIRECTORY_RETURN = 3;
 
+    /**
+     * Level at which a suspect that left the ELR is elected if the other members lose their logs,
+     * and a suspect that lost its own log is not (P17).
+     */
+    public static final int LAST_SUSPECTS = 3;
+
     /** Highest level that this software supports. */
     public static final int MAX = 3;
 

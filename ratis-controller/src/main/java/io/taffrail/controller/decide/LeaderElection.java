@@ -3,6 +3,7 @@ package io.taffrail.controller.decide;
 
 import io.taffrail.controller.decide.Command.SuspectLog;
 import io.taffrail.controller.decide.Eligibility.Fitness;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -19,8 +20,8 @@ import java.util.Optional;
  *   <li>the present leader, if it is valid
  *   <li>the first ISR member in assignment order
  *   <li>if the ISR is empty, the first ELR member in assignment order
- *   <li>if all members of the ELR are suspect, the suspect with the most records, once all suspects
- *       are available (P17)
+ *   <li>if the ELR has no member that is not suspect, the suspect with the most records, once all
+ *       suspects are available (P17)
  *   <li>the last leader, if the topic's settings allow it
  *   <li>any available replica, if the topic's settings allow it
  * </ol>
@@ -88,15 +89,19 @@ final class LeaderElection {
 
     /**
      * Elects the suspect with the most records, once all suspects are available. Each of them may
-     * be the only replica with some committed record (P17).
+     * be the only replica with some committed record (P17). The ELR is empty if the suspects left
+     * it to a sound member, which then lost its log.
      */
     private Optional<Winner> bestSuspect() {
-        if (partition.elr().isEmpty() || !partition.elr().stream().allMatch(this::isSuspect)) {
+        boolean outliveElr = eligibility.image().featureLevel() >= FeatureLevel.LAST_SUSPECTS;
+        if ((partition.elr().isEmpty() && !outliveElr)
+                || !partition.elr().stream().allMatch(this::isSuspect)) {
             return Optional.empty();
         }
         List<ReplicaEntry> suspects = new ArrayList<>();
         for (ReplicaEntry replica : partition.replicas()) {
-            if (ledger.suspect(partition, replica.brokerId()).isPresent()) {
+            boolean lostSince = outliveElr && replica.fault() == ReplicaFault.LOST;
+            if (ledger.suspect(partition, replica.brokerId()).isPresent() && !lostSince) {
                 suspects.add(replica);
             }
         }

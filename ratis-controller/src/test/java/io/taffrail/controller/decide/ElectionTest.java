@@ -388,6 +388,43 @@ class ElectionTest {
         assertThat(history.partition().recovering()).isTrue();
     }
 
+    @Test
+    void aSuspectThatLeftTheElrIsElectedWhenTheLastMemberLosesItsLog() {
+        leaveSuspectAndLostReplica(history);
+        assertLed(OptionalInt.of(1), List.of(1), List.of());
+        assertThat(history.partition().recovering()).isTrue();
+    }
+
+    @Test
+    void belowLevelThreeThatSuspectWaitsForAnOperator() {
+        History released = new History(FeatureLevel.LAST_SUSPECTS - 1);
+        leaveSuspectAndLostReplica(released);
+        assertThat(released.partition().leader()).isEmpty();
+    }
+
+    private static void leaveSuspectAndLostReplica(History history) {
+        history.brokers(1, 2).topic(PLAIN, 1, 2);
+        history.register(1);
+        history.register(2);
+        history.report(1, ReplicaFault.SUSPECT, suspect(4, 100));
+        history.unfence(1);
+        assertThat(history.partition().leader()).as("2 has everything").isEmpty();
+        history.report(2, ReplicaFault.LOST);
+    }
+
+    @Test
+    void aSuspectThatLostItsLogIsNotElectedForWhatItHad() {
+        history.brokers(1, 2).topic(PLAIN, 1, 2);
+        history.register(1);
+        history.register(2);
+        history.report(1, ReplicaFault.SUSPECT, suspect(4, 100));
+        history.report(1, ReplicaFault.LOST);
+        history.report(2, ReplicaFault.SUSPECT, suspect(4, 90));
+        history.unfence(1);
+        history.unfence(2);
+        assertLed(OptionalInt.of(2), List.of(2), List.of());
+    }
+
     private static Command.SuspectLog suspect(int lastEpoch, long logEndOffset) {
         return new Command.SuspectLog(OptionalInt.of(lastEpoch), logEndOffset);
     }
