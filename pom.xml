@@ -17,6 +17,7 @@
   </licenses>
 
   <modules>
+    <module>integration-tests/seed</module>
     <module>log-model</module>
     <module>grpc-api</module>
     <module>log-store</module>
@@ -102,6 +103,8 @@
     <test.jvm.thrift>-XX:+UseSerialGC -Xmn128m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.thrift>
     <!-- Test JVMs of a module. Each costs its own warm-up, so only modules that others wait for, or whose tests wait, have more. -->
     <test.forks>1</test.forks>
+    <!-- Chooses the slices of long tests and the seeds of all properties (BuildSlice). Empty: a random one. -->
+    <test.slice>1</test.slice>
     <test.excluded.groups>fuzz,soak</test.excluded.groups>
     <test.groups></test.groups>
   </properties>
@@ -186,6 +189,11 @@
       <dependency>
         <groupId>io.taffrail</groupId>
         <artifactId>client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.taffrail</groupId>
+        <artifactId>test-seed</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -489,7 +497,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
-            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Djqwik.database=target/jqwik-database-${surefire.forkNumber}</argLine>
+            <!-- Without its database, jqwik tries the same values after a failure. -->
+            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} -Djqwik.database=</argLine>
             <forkCount>${test.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
             <!-- Commands in tests must not use the developer's cluster, profiles or credentials. -->
@@ -600,11 +609,11 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Psoak: long forms of the property and crash tests -->
+      <!-- mvn verify -Psoak: the usual tests with a random seed, and their long forms -->
       <id>soak</id>
       <properties>
-        <test.groups>soak</test.groups>
-        <test.excluded.groups></test.excluded.groups>
+        <test.slice></test.slice>
+        <test.excluded.groups>fuzz</test.excluded.groups>
         <test.jvm.compilers></test.jvm.compilers> <!-- these tests run for minutes -->
       </properties>
     </profile>

@@ -76,8 +76,8 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>net.jqwik</groupId>
-      <artifactId>jqwik</artifactId>
+      <groupId>io.taffrail</groupId>
+      <artifactId>test-seed</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

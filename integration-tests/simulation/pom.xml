@@ -59,5 +59,10 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.taffrail</groupId>
+      <artifactId>test-seed</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

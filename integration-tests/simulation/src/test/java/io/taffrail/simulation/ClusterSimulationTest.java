@@ -3,7 +3,7 @@ package io.taffrail.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Clusters keep what they acknowledged through all kinds of faults, and work again once the faults
- * have ended. Each build runs other seeds, see {@link BuildSlice}. A failure names its seed: {@code
- * -Dsimulation.seed=N} runs it alone, {@code -Dsimulation.first=N} starts there.
+ * have ended. A build runs the seeds of its slice, see {@link BuildSlice}. A failure names its
+ * seed: {@code -Dsimulation.seed=N} runs it alone, {@code -Dsimulation.first=N} starts there.
  */
 final class ClusterSimulationTest {
     private static final Duration FAULTS_LAST = Duration.ofSeconds(15);

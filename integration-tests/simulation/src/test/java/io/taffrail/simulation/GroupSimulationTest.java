@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.taffrail.broker.group.GroupBug;
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
@@ -18,9 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the invariants of docs/groups.md in whole clusters. Each build runs other seeds and plants
- * other bugs; {@code GroupHistoryTest} plants all of them in each build. {@code
- * -Dsimulation.seed=N} repeats a seed.
+ * Tests the invariants of docs/groups.md in whole clusters. A build runs one seed and plants other
+ * bugs; {@code GroupHistoryTest} plants all of them in each build. {@code -Dsimulation.seed=N}
+ * repeats a seed.
  */
 final class GroupSimulationTest {
     private static final Duration FAULTS_LAST = Duration.ofSeconds(15);

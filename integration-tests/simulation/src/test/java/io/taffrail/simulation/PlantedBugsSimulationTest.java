@@ -3,7 +3,7 @@ package io.taffrail.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;

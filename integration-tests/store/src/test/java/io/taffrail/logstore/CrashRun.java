@@ -2,7 +2,7 @@
 package io.taffrail.logstore;
 
 import io.taffrail.logstore.files.FileSystem;
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.StopMode;

@@ -3,7 +3,7 @@ package io.taffrail.logstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.StopMode;
 import java.util.ArrayList;
@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Stops each script in its disk operations, cuts the power or kills the process, and opens the log
- * again, which {@link CrashVerdict} checks. Each build takes another slice of the operations, see
- * {@link BuildSlice}. The soak takes every operation with every way to stop and to cut.
+ * again, which {@link CrashVerdict} checks. A build takes one slice of the operations, see {@link
+ * BuildSlice}. The soak takes every operation with every way to stop and to cut.
  */
 class LogCrashTest {
     /** A build crashes in one of so many operations. */

@@ -15,7 +15,7 @@ import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordBatchLayout;
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.OffsetAndEpoch;
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.SimulatedDisk;
 import java.io.IOException;

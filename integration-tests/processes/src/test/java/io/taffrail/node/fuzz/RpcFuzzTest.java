@@ -12,7 +12,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.load.Bystander;
 import io.taffrail.node.load.NodeChannel;
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -4,7 +4,7 @@ package io.taffrail.node.polyglot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.node.Command;
-import io.taffrail.testsupport.BuildSlice;
+import io.taffrail.testseed.BuildSlice;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
