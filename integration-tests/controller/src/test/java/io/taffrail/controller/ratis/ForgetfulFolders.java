@@ -4,6 +4,7 @@ package io.taffrail.controller.ratis;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -36,6 +37,21 @@ final class ForgetfulFolders implements RaftFolders.Disk {
         }
         Path copy = kept.resolve(raft.relativize(folder));
         Files.createDirectories(copy);
+        while (true) {
+            try {
+                linkAll(folder, copy);
+                return;
+            } catch (NoSuchFileException e) {
+                // Another thread of Ratis renamed a listed file. A real fsync does not fail for
+                // that.
+                if (!Files.isDirectory(folder)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private static void linkAll(Path folder, Path copy) throws IOException {
         for (Path old : list(copy)) {
             if (!Files.isDirectory(old)) {
                 Files.delete(old);
