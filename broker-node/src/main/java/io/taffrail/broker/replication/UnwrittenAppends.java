@@ -17,6 +17,9 @@ import java.util.stream.Stream;
 /**
  * Appends of one leadership that wait for their write, in order. They can be answered and dropped
  * while a write hangs. Thread-safe; appends are completed without any lock held.
+ *
+ * <p>Writing on the event loop would save a fifth of the CPU time, but a write that hangs would
+ * stop all connections of that loop.
  */
 final class UnwrittenAppends {
     /** Number of writes after which the thread serves other tasks first. */

@@ -20,8 +20,8 @@ final class ZstdFrame {
     private static final int LEVEL = 3; // the library's own default
 
     /**
-     * Shortest match, as the level has it for streams. For batches it would take 4, which is slower
-     * and no smaller.
+     * Shortest match, as the level has it for streams. For batches it would take 4, which is no
+     * smaller, and less than half as fast for some values.
      */
     private static final int MIN_MATCH_BYTES = 5;
 

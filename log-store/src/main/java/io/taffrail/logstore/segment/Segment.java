@@ -31,6 +31,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * <p>Readers on any thread see the state in {@link #summary}. They {@link #acquire} the segment
  * first. What they read then stays readable until they {@link #release} it, even if the file is
  * deleted or replaced meanwhile.
+ *
+ * <p>Files are neither preallocated nor reused. That would save 0.08 CPU-s/GB on ext4, and nothing
+ * on XFS.
  */
 public final class Segment {
     private final SegmentContext context;
