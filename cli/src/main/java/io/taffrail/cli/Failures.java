@@ -64,7 +64,7 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
     private static boolean refusesGroupName(Exception e) {
         return e instanceof TaffrailException refused
                 && refused.code().equals("INVALID_ARGUMENT")
-                && refused.getMessage().contains(": group_id: ");
+                && refused.field().filter("group_id"::equals).isPresent();
     }
 
     private static boolean stacktraceWanted(ParseResult parsed) {

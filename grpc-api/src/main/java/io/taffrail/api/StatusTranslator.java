@@ -44,17 +44,31 @@ public final class StatusTranslator {
 
     private static final int MAX_FIELD_BYTES = 64;
 
-    /** Maximum growth of the length fields around a description when the description is added. */
-    private static final int DESCRIPTION_OVERHEAD_BYTES = 8;
+    /** Maximum growth of the length fields around a text when the text is added. */
+    private static final int LENGTH_OVERHEAD_BYTES = 8;
 
     /** Maximum that {@code google.protobuf.Duration} allows. */
     private static final long MAX_DURATION_SECONDS = 315_576_000_000L;
 
     private StatusTranslator() {}
 
-    /** Returns the exception that ends a call with this failure. */
+    /**
+     * Returns the exception that ends a call with this failure. The message of a failed
+     * precondition may use all the space that the details leave, because it lists nodes and ends
+     * with what the operator must do. A status of an item gets no such message, because a response
+     * may have thousands of them.
+     */
     public static StatusRuntimeException toException(LogFailure failure) {
-        return StatusProto.toStatusRuntimeException(toStatus(failure));
+        Status status = toStatus(failure);
+        if (failure.error().code() != LogError.CanonicalCode.FAILED_PRECONDITION) {
+            return StatusProto.toStatusRuntimeException(status);
+        }
+        int bytesLeft = MAX_STATUS_BYTES - status.getSerializedSize() - LENGTH_OVERHEAD_BYTES;
+        int messageBytes = status.getMessageBytes().size() + Math.max(0, bytesLeft);
+        return StatusProto.toStatusRuntimeException(
+                status.toBuilder()
+                        .setMessage(BoundedText.cut(message(failure), messageBytes))
+                        .build());
     }
 
     /**
@@ -132,7 +146,7 @@ public final class StatusTranslator {
         int index = status.getDetailsCount();
         status.addDetails(Any.pack(badRequest(boundedField, "")));
         int bytesLeft =
-                MAX_STATUS_BYTES - status.build().getSerializedSize() - DESCRIPTION_OVERHEAD_BYTES;
+                MAX_STATUS_BYTES - status.build().getSerializedSize() - LENGTH_OVERHEAD_BYTES;
         String boundedDescription = BoundedText.cut(description, Math.max(0, bytesLeft));
         status.setDetails(index, Any.pack(badRequest(boundedField, boundedDescription)));
     }
@@ -151,9 +165,12 @@ public final class StatusTranslator {
      * a proxy or the client's gRPC library, or if this version does not know the reason.
      */
     public static Optional<LogFailure> fromException(Throwable thrown) {
+        return statusOf(thrown).flatMap(StatusTranslator::fromStatus);
+    }
+
+    private static Optional<Status> statusOf(Throwable thrown) {
         try {
-            return Optional.ofNullable(StatusProto.fromThrowable(thrown))
-                    .flatMap(StatusTranslator::fromStatus);
+            return Optional.ofNullable(StatusProto.fromThrowable(thrown));
         } catch (IllegalArgumentException e) {
             return Optional.empty(); // no valid details, or a status of another call
         }
@@ -209,7 +226,15 @@ public final class StatusTranslator {
         return known;
     }
 
-    private static Optional<String> field(Status status) {
+    /**
+     * Returns the same as {@link #field(Status)}, for the status and trailers that closed a call.
+     */
+    public static Optional<String> field(io.grpc.Status status, Metadata trailers) {
+        return statusOf(status.asRuntimeException(trailers)).flatMap(StatusTranslator::field);
+    }
+
+    /** Returns the path of the request's invalid field, also if the status has no reason. */
+    public static Optional<String> field(Status status) {
         return detail(status, BadRequest.class)
                 .filter(request -> request.getFieldViolationsCount() > 0)
                 .map(request -> request.getFieldViolations(0).getField());

@@ -18,6 +18,7 @@ import io.taffrail.model.LogFailure;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -59,7 +60,26 @@ class StatusTranslatorTest {
         "REQUEST_TOO_LARGE, RESOURCE_EXHAUSTED",
         "CORRUPT_LOG, DATA_LOSS",
         "READ_FAILED, UNAVAILABLE",
-        "NOT_CONTROLLER, UNAVAILABLE"
+        "NOT_CONTROLLER, UNAVAILABLE",
+        "UNKNOWN_BROKER, NOT_FOUND",
+        "BROKER_ALIVE, FAILED_PRECONDITION",
+        "BROKER_HAS_REPLICAS, FAILED_PRECONDITION",
+        "TOO_MANY_REPLICAS, FAILED_PRECONDITION",
+        "TOO_MANY_RULES, FAILED_PRECONDITION",
+        "CHANGE_TOO_LARGE, INVALID_ARGUMENT",
+        "FEATURE_LEVEL_TOO_LOW, FAILED_PRECONDITION",
+        "NODE_TOO_OLD, FAILED_PRECONDITION",
+        "NO_ELIGIBLE_LEADER, FAILED_PRECONDITION",
+        "LEADER_NOT_ELIGIBLE, FAILED_PRECONDITION",
+        "LEADER_CHOICE_REQUIRED, FAILED_PRECONDITION",
+        "UNKNOWN_CONTROLLER, NOT_FOUND",
+        "CONTROLLER_EXISTS, FAILED_PRECONDITION",
+        "WRONG_CONTROLLER, FAILED_PRECONDITION",
+        "CONTROLLER_MISCONFIGURED, FAILED_PRECONDITION",
+        "CONTROLLER_UNREACHABLE, FAILED_PRECONDITION",
+        "CONTROLLER_NOT_READY, FAILED_PRECONDITION",
+        "TOO_FEW_CONTROLLERS, FAILED_PRECONDITION",
+        "QUORUM_CHANGE_FAILED, FAILED_PRECONDITION"
     })
     void hasTheCodeOfTheContract(LogError error, Code code) {
         StatusRuntimeException thrown = StatusTranslator.toException(LogFailure.of(error, "why"));
@@ -70,7 +90,7 @@ class StatusTranslatorTest {
 
     @Test
     void theTableAboveIsWhole() {
-        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(35);
+        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(54);
     }
 
     @EveryReason
@@ -123,6 +143,29 @@ class StatusTranslatorTest {
     }
 
     @Test
+    void aFailedPreconditionThatEndsACallKeepsTheAdviceAtTheEndOfItsMessage() {
+        String message = "node 1 at " + "h".repeat(600) + " does not answer: start it";
+        LogFailure failure =
+                LogFailure.of(LogError.CONTROLLER_UNREACHABLE, message)
+                        .withIds("node_ids", List.of(1, 2));
+        StatusRuntimeException thrown = StatusTranslator.toException(failure);
+        assertThat(thrown.getStatus().getDescription()).isEqualTo(message);
+        assertThat(StatusTranslator.fromException(thrown).orElseThrow().metadata())
+                .containsEntry("node_ids", "1,2");
+        assertThat(StatusTranslator.toStatus(failure).getMessageBytes().size()).isEqualTo(256);
+    }
+
+    @EveryReason
+    void staysSmallWithLongTextsAtTheEndOfACall(LogError error) {
+        LogFailure failure = FailureSamples.full(error, "ü".repeat(5_000));
+        for (LogFailure each : List.of(failure, failure.inField("f".repeat(10_000)))) {
+            Status status = StatusProto.fromThrowable(StatusTranslator.toException(each));
+            assertThat(status.getSerializedSize()).isLessThanOrEqualTo(1024);
+            assertThat(status.getMessage()).startsWith("üüü").endsWith("…");
+        }
+    }
+
+    @Test
     void cutsOnlyTheLongestOfTheMetadata() {
         String address = "h".repeat(253) + ":9650";
         LogFailure failure =
@@ -152,6 +195,7 @@ class StatusTranslatorTest {
         assertThat(status.getDetailsList()).hasSize(1).allMatch(any -> any.is(BadRequest.class));
         assertThat(StatusTranslator.fromStatus(status)).isEmpty();
         assertThat(StatusTranslator.reason(status)).isEqualTo("INVALID_ARGUMENT");
+        assertThat(StatusTranslator.field(status)).contains("slot");
     }
 
     @Property

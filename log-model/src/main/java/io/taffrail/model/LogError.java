@@ -18,6 +18,10 @@ import java.util.List;
  * Reasons for which a cluster refuses a request. The name of a constant is the {@code reason} of
  * the {@code ErrorInfo} that clients receive. Only {@code grpc-api} translates these errors to a
  * gRPC status.
+ *
+ * <p>Released clients ignore reasons and metadata that they do not know. So an answer that had no
+ * reason may get one with the same code, but an answer that has one must keep it: metadata then
+ * distinguishes its cases.
  */
 public enum LogError {
     /**
@@ -94,8 +98,13 @@ public enum LogError {
      * let the reader accept larger ones.
      */
     BATCH_TOO_LARGE(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false, "limit", "offset", "size"),
-    /** A setting does not exist, or its value is invalid. Correct it. */
-    INVALID_CONFIG(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false, "limit"),
+    /**
+     * A setting or an assignment is not possible. Correct it. If the metadata has {@code
+     * needed_broker_ids}, the request would drop replicas that are still needed. Retry it when more
+     * of the other replicas are in sync.
+     */
+    INVALID_CONFIG(
+            CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false, "limit", "needed_broker_ids"),
     /** The topic or partition does not exist. */
     UNKNOWN_TOPIC(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
     /**
@@ -157,8 +166,11 @@ public enum LogError {
 
     // Errors of secured clusters
 
-    /** The call has no valid certificate or token. The message says what is wrong. */
-    BAD_CREDENTIALS(CanonicalCode.UNAUTHENTICATED, NOT_WRITTEN, false),
+    /**
+     * The call has no valid certificate or token. The message says what is wrong. If the metadata
+     * has {@code token_expired_at}, call again with a new token.
+     */
+    BAD_CREDENTIALS(CanonicalCode.UNAUTHENTICATED, NOT_WRITTEN, false, "token_expired_at"),
 
     /**
      * No rule gives the principal the permission, or the producer id is not its own. If a
@@ -176,10 +188,95 @@ public enum LogError {
 
     /** The request breaks a rule of the API, and the message names the field. Fix the client. */
     INVALID_ARGUMENT(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false),
-    /** Something other than a topic, such as a broker, does not exist. */
+    /**
+     * Something other than a topic does not exist. Clients get this only from older nodes, which
+     * give no reason.
+     */
     NOT_FOUND(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
-    /** The state of the cluster does not allow the change. The message says what to do first. */
-    FAILED_PRECONDITION(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false);
+    /**
+     * The state of the cluster does not allow the change. The message says what to do first.
+     * Clients get this only from older nodes, which give no reason.
+     */
+    FAILED_PRECONDITION(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
+
+    // Errors of AdminService
+
+    /** No broker with this id is registered. Correct the id. */
+    UNKNOWN_BROKER(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
+    /** The broker is running or starting. Stop it, then retry. */
+    BROKER_ALIVE(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
+    /** The broker still holds replicas. Decommission it, then retry. */
+    BROKER_HAS_REPLICAS(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "replica_count"),
+    /**
+     * A broker or the cluster would have more replicas than a setting of a node allows. Use fewer
+     * partitions, delete topics, or raise the setting on that node.
+     */
+    TOO_MANY_REPLICAS(
+            CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "setting", "limit", "node_id"),
+    /**
+     * The cluster would have more access rules and quotas than it can hold. Remove some, or replace
+     * them by prefixes.
+     */
+    TOO_MANY_RULES(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "limit"),
+    /** The change is larger than an entry of the controllers' log may be. Split it. */
+    CHANGE_TOO_LARGE(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false, "limit", "size"),
+    /**
+     * The request needs a higher feature level than the cluster has. Upgrade all nodes, and then
+     * call FinalizeFeatureLevel.
+     */
+    FEATURE_LEVEL_TOO_LOW(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "required"),
+    /**
+     * The software of some nodes is too old for the request. Upgrade or remove them, then retry.
+     */
+    NODE_TOO_OLD(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "node_ids"),
+    /**
+     * No replica of the partition may lead. Start a broker that has all committed records, or hold
+     * an unclean election among the replicas that are alive.
+     */
+    NO_ELIGIBLE_LEADER(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
+    /**
+     * The broker that the request names may not lead the partition. Retry when it is alive and its
+     * replica is in sync, or name another broker.
+     */
+    LEADER_NOT_ELIGIBLE(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
+    /**
+     * A replica has committed records that the leader lacks. Repeat the unclean election, and name
+     * the broker whose records you want to keep.
+     */
+    LEADER_CHOICE_REQUIRED(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
+    /**
+     * The controller is not a member of the controllers' group. Find its name with DescribeQuorum.
+     */
+    UNKNOWN_CONTROLLER(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
+    /**
+     * The node is a controller already, with another directory. Name that member in {@code
+     * replaces}.
+     */
+    CONTROLLER_EXISTS(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "directory_id"),
+    /**
+     * The controller at the address is not the one that the request names, or it is the one to be
+     * replaced. Correct the request.
+     */
+    WRONG_CONTROLLER(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
+    /**
+     * The configuration or the data directory of a controller does not allow the new member to
+     * join. Correct what the message names, restart that node, then retry.
+     */
+    CONTROLLER_MISCONFIGURED(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
+    /**
+     * A controller that the change needs does not answer. Start it, or remove it from the group if
+     * it is gone for good. Then retry.
+     */
+    CONTROLLER_UNREACHABLE(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "node_ids"),
+    /** A controller is catching up, or has not found the cluster yet. Retry after a few seconds. */
+    CONTROLLER_NOT_READY(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "node_ids"),
+    /** The controllers' group is too small for the change. Add a controller first. */
+    TOO_FEW_CONTROLLERS(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
+    /**
+     * The controllers' group was not changed, for example because another change is in progress or
+     * the chosen leader lost its election. Check it with DescribeQuorum, then retry.
+     */
+    QUORUM_CHANGE_FAILED(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false);
 
     /** Canonical gRPC status codes that Taffrail uses, with their names in gRPC. */
     public enum CanonicalCode {

@@ -4,10 +4,12 @@ package io.taffrail.model;
 import static io.taffrail.model.Invariants.check;
 
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /**
  * One occurrence of a {@link LogError}, with everything that clients receive about it. Immutable.
@@ -84,6 +86,11 @@ public record LogFailure(
         Map<String, String> more = new LinkedHashMap<>(metadata);
         more.put(key, String.valueOf(value));
         return new LogFailure(error, message, more, field, retryDelay);
+    }
+
+    /** Returns a copy with one more entry of metadata: ids of nodes, separated by commas. */
+    public LogFailure withIds(String key, Collection<Integer> ids) {
+        return with(key, ids.stream().map(String::valueOf).collect(Collectors.joining(",")));
     }
 
     /** Returns a copy that names the invalid field. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
-import io.grpc.Status;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.v1.BrokerSummary;
 import io.taffrail.api.v1.PartitionRef;
@@ -105,10 +104,6 @@ final class BrokerChanges {
         return result.broker()
                 .or(() -> image.broker(brokerId))
                 .map(BrokerDescriptions::summary)
-                .orElseThrow(
-                        () ->
-                                Status.NOT_FOUND
-                                        .withDescription("no broker " + brokerId + " is registered")
-                                        .asRuntimeException());
+                .orElseThrow(() -> BrokerDescriptions.notRegistered(brokerId));
     }
 }

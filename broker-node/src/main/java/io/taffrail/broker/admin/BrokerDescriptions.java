@@ -1,15 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.grpc.StatusRuntimeException;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.BrokerAddress;
 import io.taffrail.api.v1.BrokerState;
 import io.taffrail.api.v1.BrokerSummary;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 
 /** Translator of registered brokers to what clients see of them. */
 final class BrokerDescriptions {
     private BrokerDescriptions() {}
+
+    /** Returns the refusal of a call about a broker that is not registered. */
+    static StatusRuntimeException notRegistered(int brokerId) {
+        return StatusTranslator.toException(
+                LogFailure.of(LogError.UNKNOWN_BROKER, "no broker " + brokerId + " is registered"));
+    }
 
     static BrokerSummary summary(BrokerEntry broker) {
         return BrokerSummary.newBuilder()

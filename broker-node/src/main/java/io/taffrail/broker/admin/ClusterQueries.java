@@ -2,8 +2,6 @@
 package io.taffrail.broker.admin;
 
 import com.google.protobuf.Timestamp;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.taffrail.api.EndpointTranslator;
 import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.StatusTranslator;
@@ -111,7 +109,7 @@ final class ClusterQueries {
         MetadataImage image = view.image();
         BrokerEntry broker =
                 image.broker(request.getBrokerId())
-                        .orElseThrow(() -> notRegistered(request.getBrokerId()));
+                        .orElseThrow(() -> BrokerDescriptions.notRegistered(request.getBrokerId()));
         return CompletableFuture.completedFuture(
                 DescribeBrokerResponse.newBuilder().setBroker(describe(broker, image)).build());
     }
@@ -146,11 +144,5 @@ final class ClusterQueries {
                 .setSeconds(instant.getEpochSecond())
                 .setNanos(instant.getNano())
                 .build();
-    }
-
-    private static StatusRuntimeException notRegistered(int brokerId) {
-        return Status.NOT_FOUND
-                .withDescription("no broker " + brokerId + " is registered")
-                .asRuntimeException();
     }
 }

@@ -2,6 +2,7 @@
 package io.taffrail.broker.admin;
 
 import io.grpc.Status;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.internal.v1.AdministerResponse;
 import io.taffrail.api.internal.v1.MetadataChange;
@@ -9,6 +10,8 @@ import io.taffrail.api.v1.FinalizeFeatureLevelRequest;
 import io.taffrail.api.v1.FinalizeFeatureLevelResponse;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -46,11 +49,11 @@ final class FeatureLevelMethod {
     private static Throwable explained(Throwable thrown) {
         Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
         return Status.fromThrowable(cause).getCode() == Status.Code.INVALID_ARGUMENT
-                ? Status.FAILED_PRECONDITION
-                        .withDescription(
+                ? StatusTranslator.toException(
+                        LogFailure.of(
+                                LogError.NODE_TOO_OLD,
                                 "the active controller runs an older version of Taffrail. Upgrade"
-                                        + " all nodes first")
-                        .asRuntimeException()
+                                        + " all nodes first"))
                 : cause;
     }
 

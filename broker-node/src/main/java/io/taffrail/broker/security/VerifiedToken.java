@@ -4,6 +4,8 @@ package io.taffrail.broker.security;
 import com.google.common.hash.Hashing;
 import com.nimbusds.jose.util.Base64URL;
 import com.nimbusds.jwt.JWTClaimsSet;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.NamePattern;
 import java.security.cert.CertificateEncodingException;
@@ -50,7 +52,10 @@ record VerifiedToken(Caller caller, Optional<String> certificateHash) {
         }
         Instant expiry = claims.getExpirationTime().toInstant();
         if (expiry.toEpochMilli() + skewMs <= nowMs) {
-            throw Caller.unknown("the token expired at " + expiry); // clients know these words
+            // Released clients recognize the words "token expired".
+            throw new RefusedException(
+                    LogFailure.of(LogError.BAD_CREDENTIALS, "the token expired at " + expiry)
+                            .with("token_expired_at", expiry));
         }
         Instant start =
                 claims.getNotBeforeTime() == null

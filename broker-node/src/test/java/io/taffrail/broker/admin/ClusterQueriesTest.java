@@ -18,6 +18,7 @@ import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.DirectoryDescription;
 import io.taffrail.api.v1.DirectoryState;
+import io.taffrail.api.v1.FinalizeFeatureLevelRequest;
 import io.taffrail.broker.testing.ApiFixture;
 import io.taffrail.broker.testing.Failures;
 import io.taffrail.broker.testing.FakeClusterView;
@@ -236,6 +237,21 @@ class ClusterQueriesTest {
     void answersNotFoundForAnUnregisteredBroker() {
         assertThat(Failures.status(() -> describe(9)).getStatus().getCode())
                 .isEqualTo(Status.Code.NOT_FOUND);
+    }
+
+    /** An older controller finds no change in the request, and calls it invalid. */
+    @Test
+    void finalizingSaysThatTheActiveControllerIsTooOld() {
+        api.controller.willFail(Status.INVALID_ARGUMENT.asRuntimeException());
+        assertThat(
+                        StatusTranslator.fromException(
+                                        Failures.status(
+                                                () ->
+                                                        admin.finalizeFeatureLevel(
+                                                                FinalizeFeatureLevelRequest
+                                                                        .getDefaultInstance())))
+                                .map(LogFailure::error))
+                .contains(LogError.NODE_TOO_OLD);
     }
 
     private BrokerDescription describe(int brokerId) {

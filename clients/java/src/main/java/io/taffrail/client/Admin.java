@@ -140,7 +140,7 @@ public interface Admin {
      */
     CompletableFuture<QuorumDescription> describeQuorum();
 
-    /** Describes a broker. Fails with code NOT_FOUND if no broker with this id is registered. */
+    /** Describes a broker. Fails with UNKNOWN_BROKER if no broker with this id is registered. */
     CompletableFuture<BrokerDescription> describeBroker(int brokerId);
 
     /**
@@ -205,15 +205,16 @@ public interface Admin {
     CompletableFuture<DecommissionStatus> cancelDecommission(int brokerId);
 
     /**
-     * Removes a broker from the cluster's metadata. Fails with code FAILED_PRECONDITION while the
-     * broker is alive or holds a replica. Succeeds if the broker is not registered.
+     * Removes a broker from the cluster's metadata. Fails with BROKER_ALIVE while the broker is
+     * alive, and with BROKER_HAS_REPLICAS while it holds a replica. Succeeds if the broker is not
+     * registered.
      */
     CompletableFuture<Void> unregisterBroker(int brokerId);
 
     /**
      * Declares the disk of a broker lost, so that the broker can rejoin with an empty one.
      * Partitions whose last complete replica was on that disk have no leader afterwards; see {@link
-     * LostDisk}. Fails with code FAILED_PRECONDITION while the broker is alive and uses the disk.
+     * LostDisk}. Fails with BROKER_ALIVE while the broker is alive and uses the disk.
      */
     CompletableFuture<LostDisk> replaceDisk(int brokerId);
 
@@ -272,8 +273,8 @@ public interface Admin {
 
     /**
      * Raises the cluster's feature level to the newest one, after all nodes were upgraded. Older
-     * software can no longer join the cluster afterwards. Fails with code FAILED_PRECONDITION while
-     * a node does not support the new level. Succeeds if the level is in effect already.
+     * software can no longer join the cluster afterwards. Fails with NODE_TOO_OLD while a node does
+     * not support the new level. Succeeds if the level is in effect already.
      *
      * @param validateOnly whether to check this without raising the level
      */

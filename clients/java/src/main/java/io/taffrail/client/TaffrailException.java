@@ -9,8 +9,8 @@ import java.util.Optional;
 
 /**
  * Failure of a request: the cluster refused it, or it could not reach the cluster. The message is
- * for people and names the broker if one was asked. Programs use {@link #reason}, {@link #code} and
- * {@link #metadata}.
+ * for people and names the broker if one was asked. Programs use {@link #reason}, {@link #code},
+ * {@link #metadata} and {@link #field}.
  */
 public final class TaffrailException extends RuntimeException {
     private static final long serialVersionUID = 1;
@@ -20,6 +20,7 @@ public final class TaffrailException extends RuntimeException {
     private final transient Map<String, String> metadata;
     private final boolean retriable;
     private final boolean maybeStored;
+    private final String field;
 
     /**
      * Creates an exception.
@@ -36,7 +37,7 @@ public final class TaffrailException extends RuntimeException {
             Map<String, String> metadata,
             boolean retriable,
             Throwable cause) {
-        this(message, reason, code, metadata, retriable, false, cause);
+        this(message, reason, code, metadata, retriable, false, null, cause);
     }
 
     private TaffrailException(
@@ -46,6 +47,7 @@ public final class TaffrailException extends RuntimeException {
             Map<String, String> metadata,
             boolean retriable,
             boolean maybeStored,
+            String field,
             Throwable cause) {
         super(message, cause);
         this.reason = reason;
@@ -53,6 +55,7 @@ public final class TaffrailException extends RuntimeException {
         this.metadata = Collections.unmodifiableMap(new LinkedHashMap<>(metadata));
         this.retriable = retriable;
         this.maybeStored = maybeStored;
+        this.field = field;
     }
 
     /** Creates an exception for a reason, with the code that belongs to it. */
@@ -63,7 +66,9 @@ public final class TaffrailException extends RuntimeException {
 
     /**
      * Returns the decision of the cluster, or empty if the network, a proxy or this client caused
-     * the failure.
+     * the failure. Also empty for an invalid request that only {@link #field} explains, for a
+     * reason that only a later version knows, and for refusals of admin calls by older nodes that
+     * give only a {@link #code}.
      */
     public Optional<LogError> reason() {
         return Optional.ofNullable(reason);
@@ -87,6 +92,13 @@ public final class TaffrailException extends RuntimeException {
         return metadata == null ? Map.of() : metadata;
     }
 
+    /**
+     * Returns the path of the request's field that the cluster refused, such as {@code group_id}.
+     */
+    public Optional<String> field() {
+        return Optional.ofNullable(field);
+    }
+
     /** Returns whether the same request may succeed later without a change. */
     public boolean retriable() {
         return retriable;
@@ -104,6 +116,12 @@ public final class TaffrailException extends RuntimeException {
     /** Returns a copy of this exception for a record that may be stored. */
     public TaffrailException withMaybeStored() {
         return new TaffrailException(
-                getMessage(), reason, code, metadata(), retriable, true, getCause());
+                getMessage(), reason, code, metadata(), retriable, true, field, getCause());
+    }
+
+    /** Returns a copy of this exception that names the invalid field of the request. */
+    public TaffrailException withField(String path) {
+        return new TaffrailException(
+                getMessage(), reason, code, metadata(), retriable, maybeStored, path, getCause());
     }
 }

@@ -16,16 +16,18 @@ final class AccessDecision {
         if (!draft.supports(FeatureLevel.ACCESS)) {
             return draft.refuse(
                     LogFailure.of(
-                            LogError.FAILED_PRECONDITION,
-                            "rules and quotas need a newer feature level: upgrade all nodes, then run 'taffrail cluster finalize'"));
+                                    LogError.FEATURE_LEVEL_TOO_LOW,
+                                    "rules and quotas need a newer feature level: upgrade all nodes, then run 'taffrail cluster finalize'")
+                            .with("required", FeatureLevel.ACCESS));
         }
         AccessPolicy after = draft.image().access().apply(change);
         if (after.rules().size() + after.quotas().size() > AccessPolicy.MAX_SIZE) {
             return draft.refuse(
                     LogFailure.of(
-                            LogError.FAILED_PRECONDITION,
-                            "a cluster holds at most %d rules and quotas: replace some by prefixes"
-                                    .formatted(AccessPolicy.MAX_SIZE)));
+                                    LogError.TOO_MANY_RULES,
+                                    "a cluster holds at most %d rules and quotas: replace some by prefixes"
+                                            .formatted(AccessPolicy.MAX_SIZE))
+                            .with("limit", AccessPolicy.MAX_SIZE));
         }
         if (!after.equals(draft.image().access())) {
             draft.add(new MetadataChange.AccessChanged(change));

@@ -27,10 +27,11 @@ final class CreateTopicDecision {
         if (command.name().equals(TopicEntry.GROUPS) && !draft.supports(FeatureLevel.GROUPS)) {
             return draft.refuse(
                     LogFailure.of(
-                            LogError.FAILED_PRECONDITION,
-                            "consumer groups need feature level %d: upgrade all nodes, then run"
-                                            .formatted(FeatureLevel.GROUPS)
-                                    + " 'taffrail cluster finalize'"));
+                                    LogError.FEATURE_LEVEL_TOO_LOW,
+                                    "consumer groups need feature level %d: upgrade all nodes, then run"
+                                                    .formatted(FeatureLevel.GROUPS)
+                                            + " 'taffrail cluster finalize'")
+                            .with("required", FeatureLevel.GROUPS));
         }
         Assignments assignments = new Assignments(draft);
         Optional<LogFailure> refusal = refusal(assignments, command);

@@ -94,7 +94,8 @@ final class ElectLeadersDecision {
     private Optional<LogFailure> choose(TopicEntry topic, PartitionEntry partition) {
         if (command.leader().isEmpty()) {
             return Optional.of(
-                    refusal(
+                    LogFailure.of(
+                            LogError.LEADER_CHOICE_REQUIRED,
                             "another replica has committed records that the leader lacks: name the"
                                     + " replica whose records you want to keep"));
         }
@@ -121,7 +122,8 @@ final class ElectLeadersDecision {
      * instead, because the operator wants the records of this one.
      */
     private static LogFailure cannotLead(int brokerId) {
-        return refusal(
+        return LogFailure.of(
+                LogError.LEADER_NOT_ELIGIBLE,
                 String.format(
                         "broker %d cannot lead at present, so nothing was changed: it must be alive"
                                 + " and have a replica on a working disk",
@@ -132,7 +134,8 @@ final class ElectLeadersDecision {
         OptionalInt wanted = command.leader();
         if (wanted.isPresent() && !after.leader().equals(wanted)) {
             return Optional.of(
-                    refusal(
+                    LogFailure.of(
+                            LogError.LEADER_NOT_ELIGIBLE,
                             String.format(
                                     "broker %d may not lead: the replicas are %s, the ISR is %s and"
                                             + " the ELR is %s",
@@ -141,14 +144,11 @@ final class ElectLeadersDecision {
         return after.leader().isPresent()
                 ? Optional.empty()
                 : Optional.of(
-                        refusal(
+                        LogFailure.of(
+                                LogError.NO_ELIGIBLE_LEADER,
                                 String.format(
                                         "no replica may lead: none of %s is alive%s",
                                         ids(after), command.unclean() ? "" : " and in sync")));
-    }
-
-    private static LogFailure refusal(String message) {
-        return LogFailure.of(LogError.FAILED_PRECONDITION, message);
     }
 
     private static List<Integer> ids(PartitionEntry partition) {

@@ -27,14 +27,15 @@ final class FeatureLevelDecision {
         if (!older.isEmpty()) {
             return draft.refuse(
                     LogFailure.of(
-                            LogError.FAILED_PRECONDITION,
-                            String.format(
-                                    "these nodes do not support feature level %d: %s. Upgrade them,"
-                                            + " or remove them from the cluster",
-                                    level,
-                                    older.values().stream()
-                                            .map(FeatureLevelDecision::text)
-                                            .collect(Collectors.joining(", ")))));
+                                    LogError.NODE_TOO_OLD,
+                                    String.format(
+                                            "these nodes do not support feature level %d: %s. Upgrade them,"
+                                                    + " or remove them from the cluster",
+                                            level,
+                                            older.values().stream()
+                                                    .map(FeatureLevelDecision::text)
+                                                    .collect(Collectors.joining(", "))))
+                            .withIds("node_ids", older.keySet()));
         }
         draft.add(new MetadataChange.FeatureLevelChanged(level));
         return draft.accept(new Reply.Done());

@@ -76,6 +76,6 @@ final class MoveDecision {
     }
 
     static LogFailure unknownBroker(int brokerId) {
-        return LogFailure.of(LogError.NOT_FOUND, "no broker " + brokerId + " is registered");
+        return LogFailure.of(LogError.UNKNOWN_BROKER, "no broker " + brokerId + " is registered");
     }
 }

@@ -148,17 +148,18 @@ final class ReassignDecision {
         }
         return Optional.of(
                 LogFailure.of(
-                        LogError.INVALID_CONFIG,
-                        String.format(
-                                "brokers %s, which the move in progress adds, are still needed: %s."
-                                        + " Try again when more of the other replicas are in sync",
-                                dropped,
-                                complete.isEmpty()
-                                        ? "no other replica is known to have every committed record"
-                                        : "only brokers "
-                                                + complete
-                                                + " are also known to have every committed record,"
-                                                + " fewer than min.insync.replicas requires")));
+                                LogError.INVALID_CONFIG,
+                                String.format(
+                                        "brokers %s, which the move in progress adds, are still needed: %s."
+                                                + " Try again when more of the other replicas are in sync",
+                                        dropped,
+                                        complete.isEmpty()
+                                                ? "no other replica is known to have every committed record"
+                                                : "only brokers "
+                                                        + complete
+                                                        + " are also known to have every committed record,"
+                                                        + " fewer than min.insync.replicas requires"))
+                        .withIds("needed_broker_ids", dropped));
     }
 
     /**

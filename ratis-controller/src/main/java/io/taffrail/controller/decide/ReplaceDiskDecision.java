@@ -30,7 +30,7 @@ final class ReplaceDiskDecision {
         if (lost.isEmpty()) {
             return draft.refuse(
                     LogFailure.of(
-                            LogError.FAILED_PRECONDITION,
+                            LogError.BROKER_ALIVE,
                             "broker "
                                     + command.brokerId()
                                     + " is alive and its disk is in use: stop it first"));

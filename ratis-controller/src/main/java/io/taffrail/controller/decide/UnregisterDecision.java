@@ -22,21 +22,25 @@ final class UnregisterDecision {
             return draft.accept(new Reply.Done());
         }
         if (!broker.get().fenced()) {
-            return refuse(
-                    draft, "broker " + brokerId + " is alive: stop it before you unregister it");
+            return draft.refuse(
+                    LogFailure.of(
+                            LogError.BROKER_ALIVE,
+                            "broker " + brokerId + " is alive: stop it before you unregister it"));
         }
         List<PartitionEntry> held = new ArrayList<>();
         draft.forEachReplicaOn(brokerId, (topic, partition, replica) -> held.add(partition));
         if (!held.isEmpty()) {
-            return refuse(
-                    draft,
-                    "broker "
-                            + brokerId
-                            + " still holds "
-                            + held.size()
-                            + " replicas: run 'taffrail broker decommission "
-                            + brokerId
-                            + "' first");
+            return draft.refuse(
+                    LogFailure.of(
+                                    LogError.BROKER_HAS_REPLICAS,
+                                    "broker "
+                                            + brokerId
+                                            + " still holds "
+                                            + held.size()
+                                            + " replicas: run 'taffrail broker decommission "
+                                            + brokerId
+                                            + "' first")
+                            .with("replica_count", held.size()));
         }
         draft.add(new MetadataChange.BrokerRemoved(brokerId));
         for (BrokerEntry.Directory directory : broker.get().directories()) {
@@ -47,9 +51,5 @@ final class UnregisterDecision {
                             .withLost(directory.id(), false));
         }
         return draft.accept(new Reply.Done());
-    }
-
-    private static Decision refuse(Draft draft, String why) {
-        return draft.refuse(LogFailure.of(LogError.FAILED_PRECONDITION, why));
     }
 }

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.membership;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.QuorumMember;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,7 +33,9 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
      */
     public List<GroupPeer> add(GroupPeer added, Optional<PeerName> replaced) {
         if (replaced.equals(Optional.of(added.name()))) {
-            throw precondition("a controller cannot replace itself: " + added.name());
+            throw refusal(
+                    LogError.WRONG_CONTROLLER,
+                    "a controller cannot replace itself: " + added.name());
         }
         boolean isMember = has(added.name());
         boolean replacedIsMember = replaced.map(this::has).orElse(false);
@@ -44,11 +48,14 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
         for (GroupPeer peer : peers) {
             if (peer.name().nodeId() == added.name().nodeId()
                     && !replaced.equals(Optional.of(peer.name()))) {
-                throw precondition(
-                        String.format(
-                                "node %d is already a controller, with the directory %s: to change"
-                                        + " its disk, replace this controller",
-                                peer.name().nodeId(), peer.name().directoryId()));
+                throw StatusTranslator.toException(
+                        LogFailure.of(
+                                        LogError.CONTROLLER_EXISTS,
+                                        String.format(
+                                                "node %d is already a controller, with the directory %s: to change"
+                                                        + " its disk, replace this controller",
+                                                peer.name().nodeId(), peer.name().directoryId()))
+                                .with("directory_id", peer.name().directoryId()));
             }
         }
         replaced.ifPresent(this::checkReplaced);
@@ -64,7 +71,7 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
             throw noMember(removed);
         }
         if (peers.size() == 1) {
-            throw precondition("the last controller cannot be removed");
+            throw refusal(LogError.TOO_FEW_CONTROLLERS, "the last controller cannot be removed");
         }
         checkOthers(Optional.of(removed));
         return without(Optional.of(removed));
@@ -80,16 +87,21 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
                     .findFirst()
                     .orElseThrow(
                             () ->
-                                    Status.NOT_FOUND
-                                            .withDescription(
-                                                    "node " + nodeId.get() + " is not a controller")
-                                            .asRuntimeException())
+                                    refusal(
+                                            LogError.UNKNOWN_CONTROLLER,
+                                            "node " + nodeId.get() + " is not a controller"))
                     .name();
         }
         return followers.stream()
                 .filter(member -> member.voter() && isInContact(member))
                 .max(Comparator.comparingLong(QuorumMember::matchIndex))
-                .orElseThrow(() -> precondition("no other controller is in contact"))
+                .orElseThrow(
+                        () ->
+                                refusal(
+                                        peers.size() == 1
+                                                ? LogError.TOO_FEW_CONTROLLERS
+                                                : LogError.CONTROLLER_UNREACHABLE,
+                                        "no other controller is in contact"))
                 .name();
     }
 
@@ -114,7 +126,8 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
      */
     private void checkReplaced(PeerName replaced) {
         if (peers.size() < 3) {
-            throw precondition(
+            throw refusal(
+                    LogError.TOO_FEW_CONTROLLERS,
                     String.format(
                             "one of %d controllers cannot be replaced in one change: add the new one first, then"
                                     + " remove %s",
@@ -128,7 +141,9 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
                 continue;
             }
             if (!isInContact(member)) {
-                throw precondition(
+                throw obstacle(
+                        member,
+                        LogError.CONTROLLER_UNREACHABLE,
                         String.format(
                                 "controller %s is out of contact, but the group can be changed only"
                                         + " while all other controllers are in contact: start it,"
@@ -136,7 +151,9 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
                                 member.name()));
             }
             if (member.matchIndex() + CAUGHT_UP_ENTRIES < committed) {
-                throw precondition(
+                throw obstacle(
+                        member,
+                        LogError.CONTROLLER_NOT_READY,
                         String.format(
                                 "controller %s is still catching up, at entry %d of %d: try again"
                                         + " later",
@@ -150,12 +167,17 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
     }
 
     private static StatusRuntimeException noMember(PeerName name) {
-        return Status.NOT_FOUND
-                .withDescription(name + " is not a member of the controllers' group")
-                .asRuntimeException();
+        return refusal(
+                LogError.UNKNOWN_CONTROLLER, name + " is not a member of the controllers' group");
     }
 
-    private static StatusRuntimeException precondition(String message) {
-        return Status.FAILED_PRECONDITION.withDescription(message).asRuntimeException();
+    private static StatusRuntimeException obstacle(
+            QuorumMember member, LogError reason, String message) {
+        return StatusTranslator.toException(
+                LogFailure.of(reason, message).with("node_ids", member.name().nodeId()));
+    }
+
+    private static StatusRuntimeException refusal(LogError reason, String message) {
+        return StatusTranslator.toException(LogFailure.of(reason, message));
     }
 }

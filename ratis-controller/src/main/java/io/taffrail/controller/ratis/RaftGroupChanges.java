@@ -7,6 +7,7 @@ import io.taffrail.controller.membership.GroupPeer;
 import io.taffrail.controller.quorum.NotActiveException;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.LogError;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -114,21 +115,25 @@ final class RaftGroupChanges implements GroupChanges {
         }
         if (cause instanceof ReconfigurationInProgressException) {
             return new GroupChangeException(
+                    LogError.QUORUM_CHANGE_FAILED,
                     "another change of the controllers' group is in progress: try again later",
                     cause);
         }
         if (cause instanceof ReconfigurationTimeoutException) {
             return new GroupChangeException(
+                    LogError.CONTROLLER_UNREACHABLE,
                     "the new controller does not answer at its Raft address, or does not catch up:"
                             + " nothing was changed",
                     cause);
         }
         if (cause instanceof TransferLeadershipException) {
             return new GroupChangeException(
+                    LogError.QUORUM_CHANGE_FAILED,
                     "leadership was not transferred to the chosen controller; try again: "
                             + cause.getMessage(),
                     cause);
         }
-        return new GroupChangeException(String.valueOf(cause.getMessage()), cause);
+        return new GroupChangeException(
+                LogError.QUORUM_CHANGE_FAILED, String.valueOf(cause.getMessage()), cause);
     }
 }

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
-import io.grpc.Status;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.MisplacedLeaders;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -85,10 +88,12 @@ final class ClusterUpkeep {
     }
 
     private Void tryAgainLater(Throwable failure) {
-        Status status = Status.fromThrowable(failure);
-        if (status.getCode() == Status.Code.FAILED_PRECONDITION
-                && !lastRefusal.equals(status.getDescription())) {
-            lastRefusal = status.getDescription();
+        Optional<String> noRoom =
+                StatusTranslator.fromException(failure)
+                        .filter(refusal -> refusal.error() == LogError.TOO_MANY_REPLICAS)
+                        .map(LogFailure::message);
+        if (noRoom.isPresent() && !lastRefusal.equals(noRoom.get())) {
+            lastRefusal = noRoom.get();
             log.warn("the decommissioning of a broker waits: {}", lastRefusal);
         }
         log.debug("the controller's periodic work failed; it will be repeated", failure);

@@ -63,10 +63,8 @@ final class Failures {
         if (cause instanceof NotActiveException) {
             return notController.get();
         }
-        if (cause instanceof TooLargeException) {
-            return io.grpc.Status.INVALID_ARGUMENT
-                    .withDescription(cause.getMessage())
-                    .asRuntimeException();
+        if (cause instanceof TooLargeException tooLarge) {
+            return StatusTranslator.toException(tooLarge.failure());
         }
         return io.grpc.Status.INTERNAL.withDescription(cause.getMessage()).asRuntimeException();
     }

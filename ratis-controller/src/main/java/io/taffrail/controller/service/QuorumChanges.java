@@ -3,6 +3,7 @@ package io.taffrail.controller.service;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.ChangeQuorumResponse;
 import io.taffrail.api.v1.AddControllerRequest;
 import io.taffrail.api.v1.ControllerRef;
@@ -18,6 +19,8 @@ import io.taffrail.controller.membership.PeerConnections;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.DirectoryId;
 import java.time.Duration;
 import java.util.List;
@@ -62,7 +65,9 @@ public final class QuorumChanges {
 
     CompletableFuture<ChangeQuorumResponse> add(AddControllerRequest request) {
         Optional<PeerName> replaced =
-                request.hasReplaces() ? Optional.of(name(request.getReplaces())) : Optional.empty();
+                request.hasReplaces()
+                        ? Optional.of(name(request.getReplaces(), "replaces"))
+                        : Optional.empty();
         return newcomer(request, replaced)
                 .thenCompose(added -> add(added, replaced, request.getValidateOnly()));
     }
@@ -84,7 +89,9 @@ public final class QuorumChanges {
                 .handleAsync( // the check of a single controller blocks for a short time
                         (answer, failure) -> {
                             if (failure != null) {
-                                throw precondition(
+                                throw obstacle(
+                                        request.getNodeId(),
+                                        LogError.CONTROLLER_UNREACHABLE,
                                         "the new controller does not answer at "
                                                 + address
                                                 + " ("
@@ -97,7 +104,7 @@ public final class QuorumChanges {
 
     private HostPort apiAddress(AddControllerRequest request, Optional<PeerName> replaced) {
         if (!request.getApiAddress().isEmpty()) {
-            return HostPort.parse(request.getApiAddress());
+            return valid("api_address", () -> HostPort.parse(request.getApiAddress()));
         }
         return replaced.flatMap(
                         old ->
@@ -108,9 +115,9 @@ public final class QuorumChanges {
                 .map(GroupPeer::apiAddress)
                 .orElseThrow(
                         () ->
-                                new IllegalArgumentException(
-                                        "api_address: set the address of the new controller's"
-                                                + " API"));
+                                invalid(
+                                        "api_address",
+                                        "set the address of the new controller's API"));
     }
 
     private Optional<GroupPeer> member(int nodeId) {
@@ -126,7 +133,8 @@ public final class QuorumChanges {
         boolean asNamed =
                 directoryId.isEmpty() || directoryId.equals(name.directoryId().toString());
         if (name.nodeId() != request.getNodeId() || !asNamed) {
-            throw precondition(
+            throw refusal(
+                    LogError.WRONG_CONTROLLER,
                     String.format(
                             "the controller at %s is %s, not the requested one", address, name));
         }
@@ -140,7 +148,8 @@ public final class QuorumChanges {
                                                         .equals(quorum.clusterId()))
                                 .isPresent();
         if (!waits && newcomer.written().isPresent()) {
-            throw precondition(
+            throw refusal(
+                    LogError.CONTROLLER_MISCONFIGURED,
                     String.format(
                             "controller %s is not waiting to join this cluster, %s: start it with"
                                     + " an empty data.dir and the list of this cluster's"
@@ -150,14 +159,18 @@ public final class QuorumChanges {
         checkAlone(newcomer);
         int featureLevel = quorum.state().image().featureLevel();
         if (newcomer.software().maxFeatureLevel() < featureLevel) {
-            throw precondition(
+            throw obstacle(
+                    name.nodeId(),
+                    LogError.NODE_TOO_OLD,
                     String.format(
                             "controller %s supports only feature level %d, but the cluster is at"
                                     + " %d: start a newer version of Taffrail on this node",
                             name, newcomer.software().maxFeatureLevel(), featureLevel));
         }
         if (!waits) {
-            throw precondition(
+            throw obstacle(
+                    name.nodeId(),
+                    LogError.CONTROLLER_NOT_READY,
                     String.format(
                             "controller %s has not found this cluster yet: its list of controllers is %s."
                                     + " If these addresses are right, try again in a few seconds",
@@ -166,7 +179,7 @@ public final class QuorumChanges {
         HostPort raft =
                 request.getRaftAddress().isEmpty()
                         ? newcomer.self().raftAddress()
-                        : HostPort.parse(request.getRaftAddress());
+                        : valid("raft_address", () -> HostPort.parse(request.getRaftAddress()));
         return new GroupPeer(name, raft, address);
     }
 
@@ -180,15 +193,15 @@ public final class QuorumChanges {
         LoneAddress.obstacle(alone, newcomer)
                 .ifPresent(
                         why -> {
-                            throw precondition(why);
+                            throw refusal(LogError.CONTROLLER_MISCONFIGURED, why);
                         });
         if (probe.isGone(alone.raftAddress())) {
-            throw precondition(LoneAddress.notListening(alone));
+            throw refusal(LogError.CONTROLLER_MISCONFIGURED, LoneAddress.notListening(alone));
         }
     }
 
     CompletableFuture<ChangeQuorumResponse> remove(RemoveControllerRequest request) {
-        PeerName removed = name(request.getController());
+        PeerName removed = name(request.getController(), "controller");
         GroupPlan plan = plan();
         List<GroupPeer> to = plan.remove(removed);
         if (!request.getValidateOnly() && removed.equals(plan.leader())) {
@@ -277,11 +290,33 @@ public final class QuorumChanges {
                 .build();
     }
 
-    private static PeerName name(ControllerRef controller) {
-        return new PeerName(controller.getNodeId(), DirectoryId.parse(controller.getDirectoryId()));
+    private static PeerName name(ControllerRef controller, String field) {
+        return valid(
+                field,
+                () ->
+                        new PeerName(
+                                controller.getNodeId(),
+                                DirectoryId.parse(controller.getDirectoryId())));
     }
 
-    private static StatusRuntimeException precondition(String message) {
-        return Status.FAILED_PRECONDITION.withDescription(message).asRuntimeException();
+    private static <T> T valid(String field, Supplier<T> reader) {
+        try {
+            return reader.get();
+        } catch (IllegalArgumentException e) {
+            throw invalid(field, e.getMessage());
+        }
+    }
+
+    private static StatusRuntimeException invalid(String field, String message) {
+        return StatusTranslator.toException(LogFailure.invalidArgument(field, message));
+    }
+
+    private static StatusRuntimeException obstacle(int nodeId, LogError reason, String message) {
+        return StatusTranslator.toException(
+                LogFailure.of(reason, message).with("node_ids", nodeId));
+    }
+
+    private static StatusRuntimeException refusal(LogError reason, String message) {
+        return StatusTranslator.toException(LogFailure.of(reason, message));
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.StreamObserver;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.ChangeQuorumRequest;
 import io.taffrail.api.internal.v1.ChangeQuorumResponse;
 import io.taffrail.api.internal.v1.IntroduceRequest;
@@ -76,10 +76,8 @@ public final class QuorumServiceImpl extends QuorumServiceGrpc.QuorumServiceImpl
         if (cause instanceof IllegalArgumentException malformed) {
             return Failures.malformed(malformed);
         }
-        if (cause instanceof GroupChangeException) {
-            return Status.FAILED_PRECONDITION
-                    .withDescription(cause.getMessage())
-                    .asRuntimeException();
+        if (cause instanceof GroupChangeException refused) {
+            return StatusTranslator.toException(refused.failure());
         }
         return Failures.proposal(failure, () -> Failures.notController(quorum));
     }

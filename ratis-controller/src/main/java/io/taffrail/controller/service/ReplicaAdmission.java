@@ -96,7 +96,7 @@ final class ReplicaAdmission {
     /**
      * Checks a command against the present state. The topic of the consumer groups always has room.
      *
-     * @throws StatusRuntimeException FAILED_PRECONDITION if a number would grow and be above its
+     * @throws StatusRuntimeException TOO_MANY_REPLICAS if a number would grow and be above its
      *     limit
      */
     void requireRoom(Command command) {
@@ -147,11 +147,14 @@ final class ReplicaAdmission {
             String holder, int replicas, String setting, int limit, int node) {
         return StatusTranslator.toException(
                 LogFailure.of(
-                        LogError.FAILED_PRECONDITION,
-                        String.format(
-                                "%s would have %d replicas, but %s is %d on node %d. Use fewer"
-                                        + " partitions, delete topics, or raise the setting, which by"
-                                        + " default follows the node's heap",
-                                holder, replicas, setting, limit, node)));
+                                LogError.TOO_MANY_REPLICAS,
+                                String.format(
+                                        "%s would have %d replicas, but %s is %d on node %d. Use fewer"
+                                                + " partitions, delete topics, or raise the setting, which by"
+                                                + " default follows the node's heap",
+                                        holder, replicas, setting, limit, node))
+                        .with("setting", setting)
+                        .with("limit", limit)
+                        .with("node_id", node));
     }
 }

@@ -505,12 +505,12 @@ final class SessionDuties {
         if (fenced
                 && streams.containsKey(brokerId)
                 && sessions.isLive(brokerId, clock.nanoTime())) {
-            throw Status.FAILED_PRECONDITION
-                    .withDescription(
+            throw StatusTranslator.toException(
+                    LogFailure.of(
+                            LogError.BROKER_ALIVE,
                             "broker "
                                     + brokerId
-                                    + " is starting: its disk is in use, stop it first")
-                    .asRuntimeException();
+                                    + " is starting: its disk is in use, stop it first"));
         }
     }
 

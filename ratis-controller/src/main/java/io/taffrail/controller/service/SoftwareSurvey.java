@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
-import io.grpc.Status;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.decide.Command.NodeSoftware;
 import io.taffrail.controller.membership.Acquaintance;
 import io.taffrail.controller.membership.PeerConnections;
 import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +36,7 @@ final class SoftwareSurvey {
     }
 
     /**
-     * Asks all other controllers. Fails with FAILED_PRECONDITION if one of them does not answer,
+     * Asks all other controllers. Fails with CONTROLLER_UNREACHABLE if one of them does not answer,
      * because it may run older software.
      */
     CompletableFuture<List<NodeSoftware>> ask() {
@@ -73,15 +75,18 @@ final class SoftwareSurvey {
             }
         }
         if (!silent.isEmpty()) {
-            throw Status.FAILED_PRECONDITION
-                    .withDescription(
-                            "these controllers do not answer, so their version is unknown: "
-                                    + silent.stream()
-                                            .map(SoftwareSurvey::text)
-                                            .collect(Collectors.joining(", "))
-                                    + ". Start them, or remove them with 'taffrail cluster"
-                                    + " remove-controller'")
-                    .asRuntimeException();
+            throw StatusTranslator.toException(
+                    LogFailure.of(
+                                    LogError.CONTROLLER_UNREACHABLE,
+                                    "these controllers do not answer, so their version is unknown: "
+                                            + silent.stream()
+                                                    .map(SoftwareSurvey::text)
+                                                    .collect(Collectors.joining(", "))
+                                            + ". Start them, or remove them with 'taffrail cluster"
+                                            + " remove-controller'")
+                            .withIds(
+                                    "node_ids",
+                                    silent.stream().map(each -> each.name().nodeId()).toList()));
         }
         return answers.stream().flatMap(Optional::stream).toList();
     }

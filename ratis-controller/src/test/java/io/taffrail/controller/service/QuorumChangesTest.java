@@ -15,6 +15,7 @@ import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.LogError;
 import io.taffrail.model.cluster.DirectoryId;
 import java.util.List;
 import java.util.Optional;
@@ -149,7 +150,8 @@ class QuorumChangesTest {
                         TransferControllerLeadershipRequest.newBuilder().setNodeId(2).build());
         group.leaderId = leaderId;
         group.term = term;
-        group.transfer.completeExceptionally(new GroupChangeException("lost", null));
+        group.transfer.completeExceptionally(
+                new GroupChangeException(LogError.QUORUM_CHANGE_FAILED, "lost", null));
         return answer.handle((done, thrown) -> thrown).join();
     }
 

@@ -28,17 +28,21 @@ import javax.net.ssl.SSLHandshakeException;
  *     failure
  * @param code gRPC status code
  * @param message text for people
+ * @param field path of the invalid field in the request
  * @param address broker that was asked
  * @param neverSent whether there was no connection, or none to the client's cluster, so that the
  *     request had no effect
+ * @param isNormalEnd whether the broker ended the stream normally
  * @param token whether the expiry of the client's token caused the failure
  */
 public record Failure(
         Optional<LogFailure> answer,
         Status.Code code,
         String message,
+        Optional<String> field,
         HostPort address,
         boolean neverSent,
+        boolean isNormalEnd,
         Token token) {
     /** States of the token in the client's file. */
     public enum Token {
@@ -63,16 +67,21 @@ public record Failure(
     /** Start of gRPC's message about a server that lacks the service. */
     private static final String NO_METHOD = "Method not found: ";
 
-    /** Message about a stream that the broker ended normally. */
-    private static final String ENDED = "the broker ended the stream";
-
     private Failure(
-            Optional<LogFailure> answer,
             Status.Code code,
             String message,
             HostPort address,
-            boolean neverSent) {
-        this(answer, code, message, address, neverSent, Token.NOT_EXPIRED);
+            boolean neverSent,
+            boolean isNormalEnd) {
+        this(
+                Optional.empty(),
+                code,
+                message,
+                Optional.empty(),
+                address,
+                neverSent,
+                isNormalEnd,
+                Token.NOT_EXPIRED);
     }
 
     /** Returns the failure for the status that closed a call. */
@@ -84,8 +93,7 @@ public record Failure(
         }
         Optional<String> notGrpc = notGrpc(status, address);
         if (notGrpc.isPresent()) {
-            return new Failure(
-                    Optional.empty(), Status.Code.UNAVAILABLE, notGrpc.get(), address, true);
+            return new Failure(Status.Code.UNAVAILABLE, notGrpc.get(), address, true, false);
         }
         Optional<LogFailure> answer = StatusTranslator.fromTrailers(status, known);
         boolean isForeign =
@@ -94,8 +102,10 @@ public record Failure(
                 answer,
                 status.getCode(),
                 text(status),
+                StatusTranslator.field(status, known),
                 address,
                 isForeign || couldNotConnect(status.getCause()),
+                false,
                 TokenExpiry.in(status));
     }
 
@@ -112,24 +122,27 @@ public record Failure(
                 StatusTranslator.fromStatus(status),
                 Status.fromCodeValue(status.getCode()).getCode(),
                 status.getMessage(),
+                StatusTranslator.field(status),
                 address,
-                false);
+                false,
+                false,
+                Token.NOT_EXPIRED);
     }
 
     /** Returns the failure for a stream that the broker ended normally. */
     public static Failure ended(HostPort address) {
-        return local(ENDED, address);
+        return new Failure(
+                Status.Code.UNAVAILABLE, "the broker ended the stream", address, false, true);
     }
 
     /** Returns a failure that this client detected itself. */
     public static Failure local(String message, HostPort address) {
-        return new Failure(Optional.empty(), Status.Code.UNAVAILABLE, message, address, false);
+        return new Failure(Status.Code.UNAVAILABLE, message, address, false, false);
     }
 
     /** Returns a failure that this client detected itself, and against which no retry helps. */
     public static Failure lasting(String message, HostPort address) {
-        return new Failure(
-                Optional.empty(), Status.Code.FAILED_PRECONDITION, message, address, false);
+        return new Failure(Status.Code.FAILED_PRECONDITION, message, address, false, false);
     }
 
     /**
@@ -220,11 +233,6 @@ public record Failure(
                 : OptionalLong.empty();
     }
 
-    /** Returns whether the broker ended the stream normally. */
-    public boolean isNormalEnd() {
-        return answer.isEmpty() && message.equals(ENDED);
-    }
-
     /**
      * Returns whether the broker could not be reached, the connection broke, or it leads to another
      * cluster.
@@ -289,12 +297,14 @@ public record Failure(
      */
     public TaffrailException toException(String what) {
         Map<String, String> metadata = answer.map(LogFailure::metadata).orElse(Map.of());
-        return new TaffrailException(
-                what + ": " + message + " (broker " + address + ")",
-                reason().orElse(null),
-                code.name(),
-                metadata,
-                passes(),
-                null);
+        TaffrailException thrown =
+                new TaffrailException(
+                        what + ": " + message + " (broker " + address + ")",
+                        reason().orElse(null),
+                        code.name(),
+                        metadata,
+                        passes(),
+                        null);
+        return field.map(thrown::withField).orElse(thrown);
     }
 }

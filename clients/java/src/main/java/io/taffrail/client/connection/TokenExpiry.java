@@ -10,6 +10,7 @@ import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.OptionalLong;
@@ -20,7 +21,7 @@ import java.util.regex.Pattern;
  * so callers retry them. Thread-safe.
  */
 final class TokenExpiry implements ClientInterceptor {
-    /** Messages of brokers, which have one reason for all bad credentials. */
+    /** Messages of released nodes, which send no {@code token_expired_at}. */
     private static final Pattern EXPIRED = Pattern.compile("token expired|Expired JWT");
 
     /** Cause in the status of such a refusal. */
@@ -74,12 +75,24 @@ final class TokenExpiry implements ClientInterceptor {
 
             @Override
             public void onClose(Status status, Metadata trailers) {
-                boolean isExpired =
-                        status.getCode() == Status.Code.UNAUTHENTICATED
-                                && EXPIRED.matcher(String.valueOf(status.getDescription())).find();
-                super.onClose(isExpired ? status.withCause(new Mark(refused())) : status, trailers);
+                super.onClose(
+                        isExpired(status, trailers)
+                                ? status.withCause(new Mark(refused()))
+                                : status,
+                        trailers);
             }
         };
+    }
+
+    /** Returns whether a call failed because its token had expired. */
+    static boolean isExpired(Status status, Metadata trailers) {
+        return status.getCode() == Status.Code.UNAUTHENTICATED
+                && (StatusTranslator.fromTrailers(status, trailers)
+                                .filter(
+                                        refusal ->
+                                                refusal.metadata().containsKey("token_expired_at"))
+                                .isPresent()
+                        || EXPIRED.matcher(String.valueOf(status.getDescription())).find());
     }
 
     private synchronized void accepted() {

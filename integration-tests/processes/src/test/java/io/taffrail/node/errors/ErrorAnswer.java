@@ -64,6 +64,20 @@ final class ErrorAnswer {
     @CanIgnoreReturnValue
     ErrorAnswer is(LogError error, String field) {
         hasTheRowOf(error);
+        blames(field);
+        return this;
+    }
+
+    /** Checks that this is the refusal of an invalid request, which has a field but no reason. */
+    void isInvalid(String field) {
+        assertThat(status.getCode())
+                .as("%s", status)
+                .isEqualTo(io.grpc.Status.Code.INVALID_ARGUMENT.value());
+        assertThat(details(ErrorInfo.class)).as("%s", status).isEmpty();
+        blames(field);
+    }
+
+    private void blames(String field) {
         assertThat(details(BadRequest.class))
                 .as("%s", status)
                 .singleElement()
@@ -74,7 +88,6 @@ final class ErrorAnswer {
                                     .containsExactly(field);
                             assertThat(request.getFieldViolations(0).getDescription()).isNotEmpty();
                         });
-        return this;
     }
 
     private void hasTheRowOf(LogError error) {

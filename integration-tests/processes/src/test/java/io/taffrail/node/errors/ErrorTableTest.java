@@ -21,6 +21,9 @@ class ErrorTableTest {
             List.of(
                     OneNodeErrorsIT.class,
                     GroupErrorsIT.class,
+                    AdminErrorsIT.class,
+                    ControllerErrorsTest.class,
+                    QuorumErrorsTest.class,
                     TwoNodesErrorsIT.class,
                     RestartedNodeErrorsIT.class,
                     LonelyBrokerErrorsIT.class,

@@ -15,6 +15,7 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.node.errors.Provokes;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
@@ -154,8 +155,9 @@ public abstract class IdentityTests {
 
         assertThat(Calls.refusal(stream::read).message()).contains("has expired");
         assertThat(Instant.now()).isBetween(expiry, expiry.plusSeconds(1));
-        assertThat(Calls.refusal(() -> Calls.fetch(lapsing, "expiring")).error())
-                .isEqualTo(LogError.BAD_CREDENTIALS);
+        LogFailure late = Calls.refusal(() -> Calls.fetch(lapsing, "expiring"));
+        assertThat(late.error()).isEqualTo(LogError.BAD_CREDENTIALS);
+        assertThat(late.metadata()).containsEntry("token_expired_at", expiry.toString());
         Calls.append(node.channel(node.administrator()), "expiring", 1);
         assertThat(renewed.poll(Duration.ofSeconds(30))).hasSize(1);
     }
