@@ -46,6 +46,12 @@ final class Buf {
         Files.createFile(INSTALLED);
     }
 
+    /** Returns how to run shell commands that call {@code buf}. */
+    static Command shell(String commands) {
+        return Command.of("bash", "-e", "-c", commands)
+                .with("PATH", BUF.getParent() + ":" + System.getenv("PATH"));
+    }
+
     /** Returns a client of the server at {@code address}. */
     static Buf to(String address) {
         return new Buf("http://" + address);

@@ -9,10 +9,12 @@ import com.google.rpc.ErrorInfo;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Base64;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests calls from a shell without stubs, by a tool that uses reflection. */
 @ExtendWith(SharedNode.class)
@@ -77,6 +79,17 @@ class BufCurlIT {
         assertThat(read.at("/records/0/timestampMs").textValue()).isEqualTo("1700000000000");
         assertThat(read.at("/records/1/value").textValue()).isEmpty();
         assertThat(read.at("/records/1").has("key")).isFalse();
+    }
+
+    @Test
+    void commandsOfTheManualListMethodsAndAppend(NodeProcess node, @TempDir Path folder)
+            throws IOException {
+        PrintedCode.createTopicOfPrograms(node, folder);
+
+        String commands = PrintedCode.forNode(PrintedCode.commands("Shell"), node);
+
+        assertThat(Buf.shell(commands).run().requireDone())
+                .contains("taffrail.v1.GroupService/Consume", "\"offset\"");
     }
 
     @Test

@@ -3,8 +3,10 @@ package io.taffrail.node.polyglot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.manual.Page;
 import io.taffrail.node.Command;
-import io.taffrail.testseed.BuildSlice;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.SharedNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
@@ -16,19 +18,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.jar.JarFile;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands in the README that generate stubs, each in an empty folder and with a copy of
- * this checkout that was never built. If the README names no version of a package, the tests use
- * their own.
+ * Runs the commands in {@code docs/api.md} that generate stubs, each in an empty folder, and the
+ * programs that use them. If the page names no version of a package, the tests use their own. The
+ * commands for Go and Java compile for up to a minute, so only the soak runs them.
  */
+@ExtendWith(SharedNode.class)
 class GeneratedStubsIT {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
     private static final Set<String> NOT_IN_A_CHECKOUT = Set.of("target", ".git");
@@ -39,13 +43,15 @@ class GeneratedStubsIT {
             Pattern.compile(
                     "(?m)^failed: (\\S*pip|npm|go) install |Could not transfer artifact|offline mode");
 
-    @TempDir private static Path checkout;
+    private static final Pattern PYTHON_INSTALLATION =
+            Pattern.compile("python3 -m venv \\.venv\n\\.venv/bin/pip install (.+)\n");
 
+    @TempDir private Path checkout;
     @TempDir private Path project;
     private final List<Path> links = new ArrayList<>();
 
-    @BeforeAll
-    static void copyCheckout() throws IOException {
+    /** Creates a source tree that was never built, for the commands that run Maven. */
+    private void copyCheckout() throws IOException {
         Files.walkFileTree(
                 ROOT,
                 new SimpleFileVisitor<>() {
@@ -76,18 +82,19 @@ class GeneratedStubsIT {
         }
     }
 
-    private static Path copyOf(Path path) {
+    private Path copyOf(Path path) {
         return checkout.resolve(ROOT.relativize(path));
     }
 
     private Command shell(String script) {
         return Command.of("bash", "-e", "-c", script)
                 .in(project)
-                .with("TAFFRAIL", checkout.toString());
+                .with("TAFFRAIL", checkout.toString())
+                .with("PROTOS", ROOT.resolve("grpc-api/target/protos").toString());
     }
 
-    private Command readme(String language) throws IOException {
-        return shell(NAME_WHAT_FAILS + ReadmeCommands.toGenerateStubsFor(language));
+    private Command printed(String commands) {
+        return shell(NAME_WHAT_FAILS + commands);
     }
 
     /**
@@ -101,47 +108,89 @@ class GeneratedStubsIT {
         assertThat(outcome.exitCode()).as(outcome.output()).isZero();
     }
 
-    private interface Check {
-        void run() throws IOException;
+    @Test
+    void everyBlockOfThePageHasATest() throws IOException {
+        assertThat(Page.read(PrintedCode.API).blocks())
+                .filteredOn(block -> !block.language().equals("text"))
+                .map(Page.Block::code)
+                .containsExactly(
+                        PrintedCode.commands("Protos"),
+                        PrintedCode.commands("Python"),
+                        PrintedCode.commands("Node"),
+                        PrintedCode.program("js"),
+                        PrintedCode.commands("Go"),
+                        PrintedCode.program("go"),
+                        PrintedCode.commands("Java"),
+                        PrintedCode.commands("Shell")); // BufCurlIT
     }
 
-    /**
-     * Tests Python or Node in each build. The commands for Go and Java compile for up to a minute.
-     */
+    /** Uses the packages that other tests have installed, in place of the first two commands. */
     @Test
-    void languageOfThisBuildHasStubs() throws IOException {
-        List<Check> languages =
-                List.of(this::pythonImportsItsStubs, this::nodeHasTypesOfBothServices);
-        languages.get(BuildSlice.of(languages.size())).run();
-    }
-
-    @Test
-    @Tag("soak")
     void pythonImportsItsStubs() throws IOException {
-        Command.of("python3", "--version").runToInstall();
-        generate(readme("Python").with("PIP_CONSTRAINT", Python.requirements().toString()));
-        Command.Outcome imported =
-                shell(".venv/bin/python -c 'import taffrail.v1.log_service_pb2_grpc'").run();
-        assertThat(imported.exitCode()).as(imported.output()).isZero();
+        Matcher installation = PYTHON_INSTALLATION.matcher(PrintedCode.commands("Python"));
+        assertThat(installation.find()).as("the commands install packages").isTrue();
+        assertThat(Files.readAllLines(Python.requirements()))
+                .map(line -> line.replaceFirst("==.*", ""))
+                .contains(installation.group(1).split(" ", -1));
+        Path installed = Python.ready().interpreter().getParent().getParent();
+        links.add(Files.createSymbolicLink(project.resolve(".venv"), installed));
+
+        generate(printed(installation.replaceFirst("")));
+
+        assertPythonImportsAllServices();
     }
 
     @Test
     @Tag("soak")
-    void nodeHasTypesOfBothServices() throws IOException {
+    void pythonInstallsWhatItsStubsNeed() throws IOException {
+        Command.of("python3", "--version").runToInstall();
+        generate(
+                printed(PrintedCode.commands("Python"))
+                        .with("PIP_CONSTRAINT", Python.requirements().toString()));
+
+        assertPythonImportsAllServices();
+    }
+
+    private void assertPythonImportsAllServices() throws IOException {
+        String modules = "log_service_pb2_grpc, group_service_pb2_grpc, admin_service_pb2_grpc";
+        shell(".venv/bin/python -B -c 'from taffrail.v1 import " + modules + "'")
+                .run()
+                .requireDone();
+    }
+
+    @Test
+    void nodeHasTypesOfAllServicesAndReadsItsRecord(NodeProcess node) throws IOException {
         Command.of("npm", "--version").runToInstall();
         Files.copy(Python.scripts().resolve("package.json"), project.resolve("package.json"));
-        generate(readme("Node"));
-        assertThat(project.resolve("stubs/taffrail/v1/LogService.ts")).exists();
-        assertThat(project.resolve("stubs/taffrail/v1/AdminService.ts")).exists();
+        generate(
+                printed(PrintedCode.commands("Node"))
+                        .with("npm_config_prefer_offline", "true")
+                        .with("npm_config_audit", "false"));
+
+        assertThat(List.of("LogService.ts", "GroupService.ts", "AdminService.ts"))
+                .allSatisfy(
+                        file -> assertThat(project.resolve("stubs/taffrail/v1/" + file)).exists());
         assertThat(project.resolve("stubs/google/rpc/Status.ts")).exists();
+        writeProgram("js", node);
+        assertThat(shell("node main.js").run().requireDone()).contains("from Node\n");
+    }
+
+    /** Writes the page's program to {@code main.LANGUAGE}, and creates its topic. */
+    private void writeProgram(String language, NodeProcess node) throws IOException {
+        Files.writeString(
+                project.resolve("main." + language),
+                PrintedCode.forNode(PrintedCode.program(language), node));
+        PrintedCode.createTopicOfPrograms(node, project);
     }
 
     /** The system's protoc is that of the Python package, which is the same program. */
     @Test
     @Tag("soak")
-    void goHasStubsOfBothServices() throws IOException {
+    void goHasStubsOfAllServicesAndReadsItsRecord(NodeProcess node) throws IOException {
         Command.of("go", "version").runToInstall();
         Command.of("mvn", "--version").runToInstall();
+        copyCheckout();
+        Files.copy(Python.scripts().resolve("go.mod"), project.resolve("go.mod"));
         Path programs = Files.createDirectory(project.resolve("programs"));
         Path protoc = programs.resolve("protoc");
         Files.writeString(
@@ -150,12 +199,15 @@ class GeneratedStubsIT {
                         .formatted(Python.ready().interpreter()));
         assertThat(protoc.toFile().setExecutable(true)).isTrue();
         generate(
-                readme("Go")
+                printed(PrintedCode.commands("Protos") + PrintedCode.commands("Go"))
                         .with("GOBIN", programs.toString())
                         .with("PATH", programs + ":" + System.getenv("PATH")));
         assertThat(project.resolve("taffrail/v1/log_service_grpc.pb.go")).exists();
+        assertThat(project.resolve("taffrail/v1/group_service_grpc.pb.go")).exists();
         assertThat(project.resolve("taffrail/v1/admin_service_grpc.pb.go")).exists();
         assertThat(importsMissingIn(checkout.resolve("grpc-api/target/protos"))).isEmpty();
+        writeProgram("go", node);
+        assertThat(shell("go run .").run().requireDone()).contains("from Go\n");
     }
 
     private static List<String> importsMissingIn(Path protos) throws IOException {
@@ -183,6 +235,7 @@ class GeneratedStubsIT {
     @Tag("soak")
     void javaHasStubsInAnArtifact() throws IOException {
         Command.of("mvn", "--version").runToInstall();
+        copyCheckout();
         Path shared =
                 Path.of(
                         System.getProperty(
@@ -191,7 +244,9 @@ class GeneratedStubsIT {
         Path repository = Files.createDirectory(project.resolve("repository"));
         link(shared, repository, "io");
         link(shared.resolve("io"), Files.createDirectory(repository.resolve("io")), "taffrail");
-        generate(readme("Java").with("MAVEN_OPTS", "-Dmaven.repo.local=" + repository));
+        generate(
+                printed(PrintedCode.commands("Java"))
+                        .with("MAVEN_OPTS", "-Dmaven.repo.local=" + repository));
         Path artifact = repository.resolve("io/taffrail/grpc-api/0.1.0-SNAPSHOT");
         try (JarFile jar = new JarFile(artifact.resolve("grpc-api-0.1.0-SNAPSHOT.jar").toFile())) {
             assertThat(jar.getEntry("io/taffrail/api/v1/LogServiceGrpc.class")).isNotNull();

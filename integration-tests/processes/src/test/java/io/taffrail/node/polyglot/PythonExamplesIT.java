@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the producer and the consumer that the README offers as examples, unchanged. */
+/** Runs the producer and the consumer that the manual offers as examples, unchanged. */
 @Timeout(300)
 class PythonExamplesIT {
     private static final Path EXAMPLES =
@@ -88,7 +88,7 @@ class PythonExamplesIT {
             groupConsumer(cluster, EXAMPLES.resolve("group_consumer.py"), shared.get(0));
             groupConsumer(
                     cluster,
-                    Files.writeString(folder.resolve("readme.py"), ReadmeCommands.groupConsumer()),
+                    Files.writeString(folder.resolve("readme.py"), PrintedCode.groupConsumer()),
                     shared.get(1));
             awaitMore(read);
             ClusterNode planned = leader(cluster, client);

@@ -86,8 +86,7 @@ class ReadmeMemberIT {
     private void startMember(ClusterProcesses cluster, TaffrailClient client) throws Exception {
         TaffrailClient.await(
                 client.admin().createTopic(NewTopic.named(TOPIC).withPartitionCount(PARTITIONS)));
-        Path program =
-                Files.writeString(folder.resolve("readme.py"), ReadmeCommands.groupConsumer());
+        Path program = Files.writeString(folder.resolve("readme.py"), PrintedCode.groupConsumer());
         member =
                 Optional.of(
                         Python.program(program, "ipv4:" + cluster.bootstrap(), TOPIC, GROUP)
