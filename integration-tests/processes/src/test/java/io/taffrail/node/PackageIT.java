@@ -3,6 +3,7 @@ package io.taffrail.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.manual.Links;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,8 +69,22 @@ class PackageIT {
                                 "protos/taffrail/v1/log_service.proto",
                                 "protos/google/rpc/status.proto",
                                 "protos/google/protobuf/timestamp.proto",
-                                "examples/python/producer.py"))
+                                "examples/python/producer.py",
+                                "deploy/helm/taffrail/templates/statefulset.yaml",
+                                "deploy/kubernetes/taffrail.yaml",
+                                "deploy/monitoring/alerts.yml"))
                 .allSatisfy(file -> assertThat(home.resolve(file)).isNotEmptyFile());
+    }
+
+    @Test
+    void containsTheManualWithAllThatItLinksTo() throws IOException {
+        Links links = new Links(home);
+
+        assertThat(new Links(home.resolve("docs")).files())
+                .isEqualTo(new Links(ROOT.resolve("docs")).files());
+        assertThat(links.brokenLinks(links.files()))
+                .as("links that lead out of the package; name such a file as code instead")
+                .isEmpty();
     }
 
     @Test
