@@ -19,8 +19,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/** Command in an entry of the controllers' log. */
+/**
+ * Command in an entry of the controllers' log. A new one also needs a row in {@code CommandTable}.
+ */
 public sealed interface Command {
+    /** Decides this command. Other packages call {@link ControllerState#decide}. */
+    Decision decide(Draft draft);
+
     /**
      * Directory that a broker presents when it registers.
      *
@@ -59,22 +64,47 @@ public sealed interface Command {
             endpoints = List.copyOf(endpoints);
             directories = List.copyOf(directories);
         }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return RegisterDecision.decide(draft, this);
+        }
     }
 
     /** Fencing of a broker that counts as dead (P6). */
-    record FenceBroker(int brokerId, long brokerEpoch, long decidedTerm) implements Command {}
+    record FenceBroker(int brokerId, long brokerEpoch, long decidedTerm) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return LivenessDecision.fence(draft, this);
+        }
+    }
 
     /** Unfencing of a broker that counts as alive (P6). */
-    record UnfenceBroker(int brokerId, long brokerEpoch, long decidedTerm) implements Command {}
+    record UnfenceBroker(int brokerId, long brokerEpoch, long decidedTerm) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return LivenessDecision.unfence(draft, this);
+        }
+    }
 
     /**
      * Start of a controlled shutdown. The broker hands over its leaderships and leaves all ISRs
      * before it stops (P11).
      */
-    record BeginControlledShutdown(int brokerId, long brokerEpoch) implements Command {}
+    record BeginControlledShutdown(int brokerId, long brokerEpoch) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return ShutdownDecision.decide(draft, this);
+        }
+    }
 
     /** Removal of a broker's registration (P11). */
-    record UnregisterBroker(int brokerId) implements Command {}
+    record UnregisterBroker(int brokerId) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return UnregisterDecision.decide(draft, this);
+        }
+    }
 
     /**
      * Start or cancellation of a broker's decommissioning, which moves all replicas off the broker.
@@ -83,17 +113,32 @@ public sealed interface Command {
      * @param throttle as in {@link ReassignPartitions}
      */
     record DecommissionBroker(int brokerId, boolean cancel, OptionalLong throttle)
-            implements Command {}
+            implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return DecommissionDecision.decide(draft, this);
+        }
+    }
 
     /**
      * Start of moves off a broker that is being decommissioned.
      *
      * @param maxMoves maximum number of such moves in progress
      */
-    record DrainBroker(int brokerId, int maxMoves) implements Command {}
+    record DrainBroker(int brokerId, int maxMoves) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return DrainDecision.decide(draft, this);
+        }
+    }
 
     /** Declaration by an operator that a broker's disks are lost (P2). */
-    record ReplaceDisk(int brokerId) implements Command {}
+    record ReplaceDisk(int brokerId) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return ReplaceDiskDecision.decide(draft, this);
+        }
+    }
 
     /**
      * State of a broker's disks, as the broker reports it (P10).
@@ -111,6 +156,11 @@ public sealed interface Command {
         public ChangeBrokerState {
             slow = Collections.unmodifiableSortedSet(new TreeSet<>(slow));
             offline = Collections.unmodifiableSortedSet(new TreeSet<>(offline));
+        }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return BrokerStateDecision.decide(draft, this);
         }
     }
 
@@ -133,10 +183,20 @@ public sealed interface Command {
             configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
             assignments = assignments.stream().map(List::copyOf).toList();
         }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return CreateTopicDecision.decide(draft, this);
+        }
     }
 
     /** Deletion of the topic with this name, and with this id if one is given. */
-    record DeleteTopic(String name, Optional<TopicId> topicId) implements Command {}
+    record DeleteTopic(String name, Optional<TopicId> topicId) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return TopicDecision.delete(draft, this);
+        }
+    }
 
     /**
      * Addition of partitions to a topic.
@@ -150,6 +210,11 @@ public sealed interface Command {
         public CreatePartitions {
             assignments = assignments.stream().map(List::copyOf).toList();
         }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return CreatePartitionsDecision.decide(draft, this);
+        }
     }
 
     /** Change of a topic's settings. */
@@ -162,6 +227,11 @@ public sealed interface Command {
         public AlterConfig {
             set = Collections.unmodifiableSortedMap(new TreeMap<>(set));
             unset = Collections.unmodifiableSortedSet(new TreeSet<>(unset));
+        }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return AlterConfigDecision.decide(draft, this);
         }
     }
 
@@ -190,10 +260,20 @@ public sealed interface Command {
         public ReassignPartitions {
             moves = List.copyOf(moves);
         }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return ReassignDecision.decide(draft, this);
+        }
     }
 
     /** Removal of the throttle for moves, if no move is in progress. */
-    record EndMoveThrottle() implements Command {}
+    record EndMoveThrottle() implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return MoveDecision.endThrottle(draft);
+        }
+    }
 
     /**
      * Elections of partition leaders (P7).
@@ -207,6 +287,11 @@ public sealed interface Command {
             implements Command {
         public ElectLeaders {
             partitions = List.copyOf(partitions);
+        }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return ElectLeadersDecision.decide(draft, this);
         }
     }
 
@@ -241,6 +326,11 @@ public sealed interface Command {
             proposals = List.copyOf(proposals);
             cutOff = Collections.unmodifiableSortedSet(new TreeSet<>(cutOff));
         }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return AlterPartitionDecision.decide(draft, this);
+        }
     }
 
     /**
@@ -266,10 +356,22 @@ public sealed interface Command {
             return new ReportReplica(
                     topicId, partition, leaderEpoch, brokerId, brokerEpoch, other, log);
         }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return ReportReplicaDecision.decide(draft, this);
+        }
     }
 
     /** Allocation of a block of producer ids (P23). */
-    record AllocateProducerIds(int count) implements Command {}
+    record AllocateProducerIds(int count) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            long first = draft.ledger().nextProducerId();
+            draft.ledger(draft.ledger().withNextProducerId(first + count));
+            return draft.accept(new Reply.ProducerIds(first, count));
+        }
+    }
 
     /**
      * Adoption of the cluster's default topic settings from the active controller's configuration.
@@ -280,6 +382,11 @@ public sealed interface Command {
          */
         public static AdoptTopicDefaults of(Map<String, String> configs) {
             return new AdoptTopicDefaults(TopicRules.defaultsNamed(configs));
+        }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return AlterConfigDecision.decide(draft, this);
         }
     }
 
@@ -301,13 +408,28 @@ public sealed interface Command {
         public FinalizeFeatureLevel {
             controllers = List.copyOf(controllers);
         }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return FeatureLevelDecision.decide(draft, this);
+        }
     }
 
     /**
      * Command without effect. Once it is committed, it proves that the leader has a majority (P6).
      */
-    record ProveMajority() implements Command {}
+    record ProveMajority() implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return draft.accept(new Reply.Done());
+        }
+    }
 
     /** Command that changes rules and quotas. */
-    record AlterAccess(AccessChange change) implements Command {}
+    record AlterAccess(AccessChange change) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return AccessDecision.decide(draft, change);
+        }
+    }
 }

@@ -22,49 +22,7 @@ public record ControllerState(MetadataImage image, Ledger ledger) {
      *     This is a bug, and it happens on every controller
      */
     public Decision decide(Command command, MetadataVersion at, long timeMs) {
-        Draft draft = new Draft(this, at, timeMs);
-        if (command instanceof Command.RegisterBroker register) {
-            return RegisterDecision.decide(draft, register);
-        }
-        if (command instanceof Command.FenceBroker fence) {
-            return LivenessDecision.fence(draft, fence);
-        }
-        if (command instanceof Command.UnfenceBroker unfence) {
-            return LivenessDecision.unfence(draft, unfence);
-        }
-        if (command instanceof Command.BeginControlledShutdown shutdown) {
-            return ShutdownDecision.decide(draft, shutdown);
-        }
-        if (command instanceof Command.UnregisterBroker unregister) {
-            return UnregisterDecision.decide(draft, unregister);
-        }
-        if (command instanceof Command.ChangeBrokerState change) {
-            return BrokerStateDecision.decide(draft, change);
-        }
-        if (command instanceof Command.AlterPartition alter) {
-            return AlterPartitionDecision.decide(draft, alter);
-        }
-        if (command instanceof Command.ReportReplica report) {
-            return ReportReplicaDecision.decide(draft, report);
-        }
-        if (command instanceof Command.ReplaceDisk replace) {
-            return ReplaceDiskDecision.decide(draft, replace);
-        }
-        if (command instanceof Command.AllocateProducerIds allocate) {
-            return allocate(draft, allocate.count());
-        }
-        if (command instanceof Command.FinalizeFeatureLevel finalize) {
-            return FeatureLevelDecision.decide(draft, finalize);
-        }
-        if (command instanceof Command.AlterAccess alter) {
-            return AccessDecision.decide(draft, alter.change());
-        }
-        if (command instanceof Command.ProveMajority) {
-            return draft.accept(new Reply.Done());
-        }
-        return MoveDecision.decides(command)
-                ? MoveDecision.decide(draft, command)
-                : TopicDecision.decide(draft, command);
+        return command.decide(new Draft(this, at, timeMs));
     }
 
     /**
@@ -73,12 +31,6 @@ public record ControllerState(MetadataImage image, Ledger ledger) {
      */
     public Optional<LogFailure> missingDisk(Command.RegisterBroker command) {
         return RegisterDecision.missingDisk(new Draft(this, image.version(), 0), command);
-    }
-
-    private static Decision allocate(Draft draft, int count) {
-        long first = draft.ledger().nextProducerId();
-        draft.ledger(draft.ledger().withNextProducerId(first + count));
-        return draft.accept(new Reply.ProducerIds(first, count));
     }
 
     /** Returns whether no command has been decided yet, because the cluster is new. */

@@ -11,31 +11,13 @@ import io.taffrail.model.cluster.TopicImage;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Decisions on commands that move replicas and leaderships while the cluster runs. */
+/**
+ * Decisions on the throttle of moves, and lookups for commands that move replicas or leaderships.
+ */
 final class MoveDecision {
     private MoveDecision() {}
 
-    static boolean decides(Command command) {
-        return command instanceof Command.ReassignPartitions
-                || command instanceof Command.EndMoveThrottle
-                || command instanceof Command.ElectLeaders
-                || command instanceof Command.DecommissionBroker
-                || command instanceof Command.DrainBroker;
-    }
-
-    static Decision decide(Draft draft, Command command) {
-        if (command instanceof Command.ReassignPartitions reassign) {
-            return ReassignDecision.decide(draft, reassign);
-        }
-        if (command instanceof Command.ElectLeaders elect) {
-            return ElectLeadersDecision.decide(draft, elect);
-        }
-        if (command instanceof Command.DecommissionBroker decommission) {
-            return DecommissionDecision.decide(draft, decommission);
-        }
-        if (command instanceof Command.DrainBroker drain) {
-            return DrainDecision.decide(draft, drain);
-        }
+    static Decision endThrottle(Draft draft) {
         if (draft.image().moveThrottle().isPresent() && !isAnythingMoving(draft.image())) {
             draft.add(new MetadataChange.MoveThrottleChanged(OptionalLong.empty()));
         }

@@ -5,13 +5,10 @@ import io.taffrail.api.DirectoryIdTranslator;
 import io.taffrail.api.EndpointTranslator;
 import io.taffrail.api.internal.v1.BeginControlledShutdownCommand;
 import io.taffrail.api.internal.v1.ChangeBrokerStateCommand;
-import io.taffrail.api.internal.v1.ControllerCommand;
 import io.taffrail.api.internal.v1.DirectoryRegistration;
 import io.taffrail.api.internal.v1.FenceBrokerCommand;
 import io.taffrail.api.internal.v1.RegisterBroker;
-import io.taffrail.api.internal.v1.ReplaceDiskCommand;
 import io.taffrail.api.internal.v1.UnfenceBrokerCommand;
-import io.taffrail.api.internal.v1.UnregisterBrokerCommand;
 import io.taffrail.controller.decide.Command;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -77,41 +74,7 @@ public final class BrokerCommands {
                 new TreeSet<>(DirectoryIdTranslator.toModels(proto.getOfflineDirectoryIdsList())));
     }
 
-    /** Writes a command about brokers to {@code entry}. Returns false for other commands. */
-    static boolean write(Command command, ControllerCommand.Builder entry) {
-        if (command instanceof Command.RegisterBroker register) {
-            entry.setRegisterBroker(toProto(register));
-        } else if (command instanceof Command.FenceBroker fence) {
-            entry.setFenceBroker(
-                    FenceBrokerCommand.newBuilder()
-                            .setBrokerId(fence.brokerId())
-                            .setBrokerEpoch(fence.brokerEpoch())
-                            .setDecidedTerm(fence.decidedTerm()));
-        } else if (command instanceof Command.UnfenceBroker unfence) {
-            entry.setUnfenceBroker(
-                    UnfenceBrokerCommand.newBuilder()
-                            .setBrokerId(unfence.brokerId())
-                            .setBrokerEpoch(unfence.brokerEpoch())
-                            .setDecidedTerm(unfence.decidedTerm()));
-        } else if (command instanceof Command.BeginControlledShutdown shutdown) {
-            entry.setBeginControlledShutdown(
-                    BeginControlledShutdownCommand.newBuilder()
-                            .setBrokerId(shutdown.brokerId())
-                            .setBrokerEpoch(shutdown.brokerEpoch()));
-        } else if (command instanceof Command.UnregisterBroker unregister) {
-            entry.setUnregisterBroker(
-                    UnregisterBrokerCommand.newBuilder().setBrokerId(unregister.brokerId()));
-        } else if (command instanceof Command.ReplaceDisk replace) {
-            entry.setReplaceDisk(ReplaceDiskCommand.newBuilder().setBrokerId(replace.brokerId()));
-        } else if (command instanceof Command.ChangeBrokerState change) {
-            entry.setChangeBrokerState(toProto(change));
-        } else {
-            return false;
-        }
-        return true;
-    }
-
-    private static RegisterBroker toProto(Command.RegisterBroker command) {
+    static RegisterBroker toProto(Command.RegisterBroker command) {
         RegisterBroker.Builder proto =
                 RegisterBroker.newBuilder()
                         .setBrokerId(command.brokerId())
@@ -135,7 +98,30 @@ public final class BrokerCommands {
         return proto.build();
     }
 
-    private static ChangeBrokerStateCommand toProto(Command.ChangeBrokerState command) {
+    static FenceBrokerCommand toProto(Command.FenceBroker command) {
+        return FenceBrokerCommand.newBuilder()
+                .setBrokerId(command.brokerId())
+                .setBrokerEpoch(command.brokerEpoch())
+                .setDecidedTerm(command.decidedTerm())
+                .build();
+    }
+
+    static UnfenceBrokerCommand toProto(Command.UnfenceBroker command) {
+        return UnfenceBrokerCommand.newBuilder()
+                .setBrokerId(command.brokerId())
+                .setBrokerEpoch(command.brokerEpoch())
+                .setDecidedTerm(command.decidedTerm())
+                .build();
+    }
+
+    static BeginControlledShutdownCommand toProto(Command.BeginControlledShutdown command) {
+        return BeginControlledShutdownCommand.newBuilder()
+                .setBrokerId(command.brokerId())
+                .setBrokerEpoch(command.brokerEpoch())
+                .build();
+    }
+
+    static ChangeBrokerStateCommand toProto(Command.ChangeBrokerState command) {
         return ChangeBrokerStateCommand.newBuilder()
                 .setBrokerId(command.brokerId())
                 .setBrokerEpoch(command.brokerEpoch())

@@ -3,11 +3,9 @@ package io.taffrail.controller.ratis;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.TopicIdTranslator;
-import io.taffrail.api.internal.v1.ControllerCommand;
 import io.taffrail.api.internal.v1.DecommissionBrokerCommand;
 import io.taffrail.api.internal.v1.DrainBrokerCommand;
 import io.taffrail.api.internal.v1.ElectLeadersCommand;
-import io.taffrail.api.internal.v1.EndMoveThrottleCommand;
 import io.taffrail.api.internal.v1.MoveCommand;
 import io.taffrail.api.internal.v1.PartitionSelector;
 import io.taffrail.api.internal.v1.ReassignPartitionsCommand;
@@ -66,33 +64,23 @@ final class MoveCommands {
         return new Command.DrainBroker(proto.getBrokerId(), proto.getMaxMoves());
     }
 
-    /** Writes a command of this kind to {@code entry}. Returns false for other commands. */
-    static boolean write(Command command, ControllerCommand.Builder entry) {
-        if (command instanceof Command.ReassignPartitions reassign) {
-            entry.setReassignPartitions(toProto(reassign));
-        } else if (command instanceof Command.ElectLeaders elect) {
-            entry.setElectLeaders(toProto(elect));
-        } else if (command instanceof Command.DecommissionBroker decommission) {
-            DecommissionBrokerCommand.Builder proto =
-                    DecommissionBrokerCommand.newBuilder()
-                            .setBrokerId(decommission.brokerId())
-                            .setCancel(decommission.cancel());
-            decommission.throttle().ifPresent(proto::setThrottleBytesPerSecond);
-            entry.setDecommissionBroker(proto);
-        } else if (command instanceof Command.DrainBroker drain) {
-            entry.setDrainBroker(
-                    DrainBrokerCommand.newBuilder()
-                            .setBrokerId(drain.brokerId())
-                            .setMaxMoves(drain.maxMoves()));
-        } else if (command instanceof Command.EndMoveThrottle) {
-            entry.setEndMoveThrottle(EndMoveThrottleCommand.getDefaultInstance());
-        } else {
-            return false;
-        }
-        return true;
+    static DrainBrokerCommand toProto(Command.DrainBroker command) {
+        return DrainBrokerCommand.newBuilder()
+                .setBrokerId(command.brokerId())
+                .setMaxMoves(command.maxMoves())
+                .build();
     }
 
-    private static ReassignPartitionsCommand toProto(Command.ReassignPartitions command) {
+    static DecommissionBrokerCommand toProto(Command.DecommissionBroker command) {
+        DecommissionBrokerCommand.Builder proto =
+                DecommissionBrokerCommand.newBuilder()
+                        .setBrokerId(command.brokerId())
+                        .setCancel(command.cancel());
+        command.throttle().ifPresent(proto::setThrottleBytesPerSecond);
+        return proto.build();
+    }
+
+    static ReassignPartitionsCommand toProto(Command.ReassignPartitions command) {
         ReassignPartitionsCommand.Builder proto = ReassignPartitionsCommand.newBuilder();
         for (Command.Move move : command.moves()) {
             MoveCommand.Builder one =
@@ -108,7 +96,7 @@ final class MoveCommands {
         return proto.build();
     }
 
-    private static ElectLeadersCommand toProto(Command.ElectLeaders command) {
+    static ElectLeadersCommand toProto(Command.ElectLeaders command) {
         ElectLeadersCommand.Builder proto =
                 ElectLeadersCommand.newBuilder().setUnclean(command.unclean());
         command.partitions().forEach(selector -> proto.addPartitions(toProto(selector)));

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
-import static io.taffrail.model.Invariants.check;
-
 import io.taffrail.api.ReplicaTranslator;
 import io.taffrail.api.TopicIdTranslator;
 import io.taffrail.api.internal.v1.AlterPartitionCommand;
 import io.taffrail.api.internal.v1.AlterPartitionRequest;
-import io.taffrail.api.internal.v1.ControllerCommand;
 import io.taffrail.api.internal.v1.IsrMember;
 import io.taffrail.api.internal.v1.PartitionProposal;
 import io.taffrail.api.internal.v1.ReportReplicaRequest;
@@ -77,30 +74,18 @@ public final class PartitionCommands {
                         proto.getLogEndOffset()));
     }
 
-    static void write(Command command, ControllerCommand.Builder entry) {
-        if (command instanceof Command.AlterPartition alter) {
-            entry.setAlterPartition(
-                    AlterPartitionCommand.newBuilder()
-                            .setRequest(toProto(alter))
-                            .addAllCutOffBrokerIds(alter.cutOff()));
-            return;
-        }
-        check(
-                command instanceof Command.ReportReplica,
-                "no message is implemented for %s",
-                command.getClass());
-        entry.setReportReplica(toProto((Command.ReportReplica) command));
-    }
-
-    private static AlterPartitionRequest toProto(Command.AlterPartition command) {
-        AlterPartitionRequest.Builder proto =
+    static AlterPartitionCommand toProto(Command.AlterPartition command) {
+        AlterPartitionRequest.Builder request =
                 AlterPartitionRequest.newBuilder()
                         .setBrokerId(command.brokerId())
                         .setBrokerEpoch(command.brokerEpoch());
         for (Command.Proposal proposal : command.proposals()) {
-            proto.addProposals(toProto(proposal));
+            request.addProposals(toProto(proposal));
         }
-        return proto.build();
+        return AlterPartitionCommand.newBuilder()
+                .setRequest(request)
+                .addAllCutOffBrokerIds(command.cutOff())
+                .build();
     }
 
     private static PartitionProposal toProto(Command.Proposal proposal) {
@@ -120,7 +105,7 @@ public final class PartitionCommands {
         return proto.build();
     }
 
-    private static ReportReplicaRequest toProto(Command.ReportReplica report) {
+    static ReportReplicaRequest toProto(Command.ReportReplica report) {
         ReportReplicaRequest.Builder proto =
                 ReportReplicaRequest.newBuilder()
                         .setTopicId(TopicIdTranslator.toProto(report.topicId()))

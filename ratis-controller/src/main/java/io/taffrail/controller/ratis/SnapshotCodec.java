@@ -54,7 +54,7 @@ final class SnapshotCodec {
                         .setVersion(MetadataTranslator.toProto(state.image().version()))
                         .setLastTimeMs(ledger.lastTimeMs())
                         .setNextProducerId(ledger.nextProducerId())
-                        .putAllTopicDefaults(CommandCodec.byName(ledger.defaults().values()))
+                        .putAllTopicDefaults(TopicCommands.byName(ledger.defaults().values()))
                         .addAllSlowDirectoryIds(DirectoryIdTranslator.toProtos(ledger.slow()))
                         .addAllLostDirectoryIds(DirectoryIdTranslator.toProtos(ledger.lost()))
                         .setChangeCount(changes);

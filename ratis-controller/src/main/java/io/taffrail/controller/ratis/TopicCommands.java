@@ -3,15 +3,17 @@ package io.taffrail.controller.ratis;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.TopicIdTranslator;
+import io.taffrail.api.internal.v1.AdoptTopicDefaultsCommand;
 import io.taffrail.api.internal.v1.AlterConfigCommand;
-import io.taffrail.api.internal.v1.ControllerCommand;
 import io.taffrail.api.internal.v1.CreatePartitionsCommand;
 import io.taffrail.api.internal.v1.CreateTopicCommand;
 import io.taffrail.api.internal.v1.DeleteTopicCommand;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.config.TopicSetting;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -68,39 +70,51 @@ final class TopicCommands {
                 .toList();
     }
 
-    /** Writes a command about topics to {@code entry}. Returns false for other commands. */
-    static boolean write(Command command, ControllerCommand.Builder entry) {
-        if (command instanceof Command.CreateTopic create) {
-            entry.setCreateTopic(
-                    CreateTopicCommand.newBuilder()
-                            .setTopicId(TopicIdTranslator.toProto(create.topicId()))
-                            .setTopic(create.name())
-                            .setPartitionCount(create.partitions())
-                            .setReplicationFactor(create.replicationFactor())
-                            .putAllConfigs(create.configs())
-                            .addAllAssignments(toProtos(create.assignments())));
-        } else if (command instanceof Command.DeleteTopic delete) {
-            entry.setDeleteTopic(
-                    DeleteTopicCommand.newBuilder()
-                            .setTopic(delete.name())
-                            .setTopicId(bytes(delete.topicId())));
-        } else if (command instanceof Command.CreatePartitions create) {
-            entry.setCreatePartitions(
-                    CreatePartitionsCommand.newBuilder()
-                            .setTopic(create.name())
-                            .setTopicId(bytes(create.topicId()))
-                            .setPartitionCount(create.partitions())
-                            .addAllAssignments(toProtos(create.assignments())));
-        } else if (command instanceof Command.AlterConfig alter) {
-            entry.setAlterConfig(
-                    AlterConfigCommand.newBuilder()
-                            .setTopic(alter.name())
-                            .setTopicId(bytes(alter.topicId()))
-                            .putAllConfigs(alter.set())
-                            .addAllUnsetConfigs(alter.unset()));
-        } else {
-            return false;
-        }
-        return true;
+    static CreateTopicCommand toProto(Command.CreateTopic command) {
+        return CreateTopicCommand.newBuilder()
+                .setTopicId(TopicIdTranslator.toProto(command.topicId()))
+                .setTopic(command.name())
+                .setPartitionCount(command.partitions())
+                .setReplicationFactor(command.replicationFactor())
+                .putAllConfigs(command.configs())
+                .addAllAssignments(toProtos(command.assignments()))
+                .build();
+    }
+
+    static DeleteTopicCommand toProto(Command.DeleteTopic command) {
+        return DeleteTopicCommand.newBuilder()
+                .setTopic(command.name())
+                .setTopicId(bytes(command.topicId()))
+                .build();
+    }
+
+    static CreatePartitionsCommand toProto(Command.CreatePartitions command) {
+        return CreatePartitionsCommand.newBuilder()
+                .setTopic(command.name())
+                .setTopicId(bytes(command.topicId()))
+                .setPartitionCount(command.partitions())
+                .addAllAssignments(toProtos(command.assignments()))
+                .build();
+    }
+
+    static AlterConfigCommand toProto(Command.AlterConfig command) {
+        return AlterConfigCommand.newBuilder()
+                .setTopic(command.name())
+                .setTopicId(bytes(command.topicId()))
+                .putAllConfigs(command.set())
+                .addAllUnsetConfigs(command.unset())
+                .build();
+    }
+
+    static AdoptTopicDefaultsCommand toProto(Command.AdoptTopicDefaults command) {
+        return AdoptTopicDefaultsCommand.newBuilder()
+                .putAllConfigs(byName(command.defaults().values()))
+                .build();
+    }
+
+    static Map<String, String> byName(Map<TopicSetting, String> values) {
+        Map<String, String> named = new TreeMap<>();
+        values.forEach((setting, value) -> named.put(setting.key(), value));
+        return named;
     }
 }
