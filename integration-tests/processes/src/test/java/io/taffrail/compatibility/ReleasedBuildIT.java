@@ -15,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -31,8 +32,8 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that the lists in {@link ReleasedNames} are those of the released builds. {@code
- * -Dreleased.write=true} writes those of the latest one.
+ * Checks that the lists in {@link ReleasedNames} and {@link ReleasedJson} are those of the released
+ * builds. {@code -Dreleased.write=true} writes those of the latest one.
  */
 @Tag("soak")
 @Timeout(1800) // the first run compiles the released build
@@ -116,6 +117,23 @@ class ReleasedBuildIT {
     void hasTheListedMetrics() throws Exception {
         Offer.use(node, "released-metrics", release);
         compare(ReleasedNames.METRICS, Offer.metrics(node));
+    }
+
+    /** Has its own node, because the commands would add metrics to the other one. */
+    @Test
+    void printsTheRecordedJson(@TempDir Path other) throws Exception {
+        Map<String, JsonOutput> printed;
+        try (NodeProcess own = NodeProcess.prepare(other, "disk.reserve.bytes=0")) {
+            own.use(released.java());
+            own.start();
+            printed =
+                    ReleasedJson.run(
+                            ReleasedJson.cases(release), released::runForStdout, own.api(), other);
+        }
+        if (WRITE) { // for older releases too, because a new case needs their output
+            ReleasedJson.write(release, printed);
+        }
+        assertThat(ReleasedJson.read(release)).isEqualTo(printed);
     }
 
     /** The released commands contain the released Java client. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.taffrail.model.HostPort;
 import java.io.File;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -81,7 +82,15 @@ public final class ReleasedBuild {
         List<String> command = java();
         command.addAll(List.of("io.taffrail.cli.Main", "--bootstrap", bootstrap.toString()));
         command.addAll(List.of(arguments));
-        return execute(home, command);
+        return execute(new ProcessBuilder(command).redirectErrorStream(true), home);
+    }
+
+    /** Runs a command of the released program to its end, and discards its stderr. */
+    public Outcome runForStdout(List<String> arguments) throws IOException, InterruptedException {
+        List<String> command = java();
+        command.add("io.taffrail.cli.Main");
+        command.addAll(arguments);
+        return execute(new ProcessBuilder(command).redirectError(Redirect.DISCARD), home);
     }
 
     /** Returns a text file of the released commit. */
@@ -89,7 +98,7 @@ public final class ReleasedBuild {
         return Files.readString(home.resolve(file));
     }
 
-    /** Result of a command: its exit code, and what it wrote to stdout and stderr. */
+    /** Result of a command: its exit code, and what it wrote. */
     public record Outcome(int exitCode, String out) {}
 
     private static void require(Optional<String> failure) {
@@ -102,26 +111,22 @@ public final class ReleasedBuild {
     /** Runs a command, and returns its output if it fails. */
     private static Optional<String> run(Path directory, String... command)
             throws IOException, InterruptedException {
-        Outcome outcome = execute(directory, List.of(command));
+        Outcome outcome = execute(new ProcessBuilder(command).redirectErrorStream(true), directory);
         return outcome.exitCode() == 0
                 ? Optional.empty()
                 : Optional.of(String.join(" ", command) + ": " + outcome.out());
     }
 
-    private static Outcome execute(Path directory, List<String> command)
+    private static Outcome execute(ProcessBuilder builder, Path directory)
             throws IOException, InterruptedException {
         Path output = Files.createTempFile("released-build", ".txt");
         try {
-            ProcessBuilder builder =
-                    new ProcessBuilder(command)
-                            .directory(directory.toFile())
-                            .redirectErrorStream(true)
-                            .redirectOutput(output.toFile());
+            builder.directory(directory.toFile()).redirectOutput(output.toFile());
             builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
             Process process = builder.start();
             if (!process.waitFor(BUILD_MINUTES, TimeUnit.MINUTES)) {
                 process.destroyForcibly();
-                throw new AssertionError(String.join(" ", command) + " does not end");
+                throw new AssertionError(String.join(" ", builder.command()) + " does not end");
             }
             return new Outcome(process.exitValue(), Files.readString(output));
         } finally {

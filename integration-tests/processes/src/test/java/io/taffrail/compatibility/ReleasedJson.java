@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.compatibility;
+
+import io.taffrail.model.HostPort;
+import io.taffrail.node.Release;
+import io.taffrail.node.ReleasedBuild.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * Runner of {@link JsonCase}s, and the outputs that were recorded from the released builds. {@link
+ * ReleasedJsonIT} compares this build with them, and {@link ReleasedBuildIT} the released builds.
+ */
+final class ReleasedJson {
+    private static final String FILE = "json.txt";
+    private static final String ADDRESS = "{address}";
+
+    private ReleasedJson() {}
+
+    /** Command line of a build. Its outcome has only stdout. */
+    interface Program {
+        Outcome run(List<String> arguments) throws IOException, InterruptedException;
+    }
+
+    /** Runs the cases in order, and returns their outputs by title. */
+    static Map<String, JsonOutput> run(
+            List<JsonCase> cases, Program program, HostPort node, Path folder)
+            throws IOException, InterruptedException {
+        Map<String, Path> logs = logs(folder);
+        Map<String, JsonOutput> outputs = new LinkedHashMap<>();
+        try (FixedAnswers fixed = FixedAnswers.start()) {
+            for (JsonCase each : cases) {
+                String address = (each.usesNode() ? node : fixed.address()).toString();
+                fixed.give(each.answers().stream().map(a -> a.replace(ADDRESS, address)).toList());
+                List<String> arguments = new ArrayList<>(each.arguments());
+                arguments.replaceAll(
+                        word -> logs.containsKey(word) ? logs.get(word).toString() : word);
+                arguments.addAll(List.of("--bootstrap", address));
+                Outcome outcome = program.run(arguments);
+                String out = outcome.out().replace('"' + address + '"', '"' + ADDRESS + '"');
+                outputs.put(each.title(), JsonOutput.of(outcome.exitCode(), out, each.unstable()));
+            }
+        }
+        return outputs;
+    }
+
+    /** Unpacks logs that every build can read, and returns them by their names in commands. */
+    private static Map<String, Path> logs(Path folder) throws IOException {
+        ReleasedData.unpack(Release.FIRST, folder.resolve("sound"));
+        ReleasedData.unpack(Release.FIRST, folder.resolve("damaged"));
+        Path damaged = log(folder.resolve("damaged"), "compacted");
+        Path first = damaged.resolve("00000000000000000000.log");
+        byte[] bytes = Files.readAllBytes(first);
+        bytes[100] ^= 1;
+        Files.write(first, bytes);
+        Files.delete(damaged.resolve("00000000000000000012.log"));
+        return Map.of(
+                "{plain}", log(folder.resolve("sound"), "plain"),
+                "{compacted}", log(folder.resolve("sound"), "compacted"),
+                "{damaged}", damaged);
+    }
+
+    private static Path log(Path data, String topic) throws IOException {
+        try (Stream<Path> logs = Files.list(data.resolve("logs"))) {
+            return logs.filter(log -> log.getFileName().toString().startsWith(topic + "-"))
+                    .findFirst()
+                    .orElseThrow();
+        }
+    }
+
+    /** Returns the cases that a released build can run. */
+    static List<JsonCase> cases(Release release) throws IOException {
+        var options = ReleasedNames.OPTIONS.read(release);
+        return JsonCase.all().stream().filter(each -> each.runsWith(options)).toList();
+    }
+
+    static Map<String, JsonOutput> read(Release release) throws IOException {
+        Map<String, JsonOutput> outputs = new LinkedHashMap<>();
+        for (String text : Files.readString(release.recorded(FILE)).split("\n\n", -1)) {
+            List<String> lines = text.lines().toList();
+            outputs.put(
+                    lines.get(0).substring("== ".length()),
+                    new JsonOutput(
+                            Integer.parseInt(lines.get(1).substring("exit code ".length())),
+                            lines.subList(2, lines.size())));
+        }
+        return outputs;
+    }
+
+    static void write(Release release, Map<String, JsonOutput> outputs) throws IOException {
+        List<String> lines = new ArrayList<>();
+        outputs.forEach(
+                (title, output) -> {
+                    lines.addAll(List.of("", "== " + title, "exit code " + output.exitCode()));
+                    lines.addAll(output.lines());
+                });
+        Files.write(release.recorded(FILE), lines.subList(1, lines.size()));
+    }
+}
