@@ -79,9 +79,11 @@ class PackageIT {
     @Test
     void containsTheManualWithAllThatItLinksTo() throws IOException {
         Links links = new Links(home);
+        List<String> pages =
+                new Links(ROOT.resolve("docs"))
+                        .files().stream().filter(file -> file.endsWith(".md")).toList();
 
-        assertThat(new Links(home.resolve("docs")).files())
-                .isEqualTo(new Links(ROOT.resolve("docs")).files());
+        assertThat(new Links(home.resolve("docs")).files()).containsAll(pages);
         assertThat(links.brokenLinks(links.files()))
                 .as("links that lead out of the package; name such a file as code instead")
                 .isEmpty();

@@ -20,22 +20,6 @@ import javax.tools.ToolProvider;
 
 /** Java examples of the manual, compiled together. Each is a list of statements. */
 final class JavaExamples implements AutoCloseable {
-    /** Its class {@code System} hides the real one, whose output other threads use too. */
-    private static final String SOURCE =
-            """
-            %s
-            public class %s {
-                static class System {
-                    static java.io.PrintStream out;
-                }
-
-                public static void run(java.io.PrintStream out) throws Exception {
-                    System.out = out;
-                    %s
-                }
-            }
-            """;
-
     private final Map<String, String> classOfCode;
     private final URLClassLoader loader;
 
@@ -56,8 +40,7 @@ final class JavaExamples implements AutoCloseable {
             for (String code : page) {
                 String name = "Example" + classOfCode.size();
                 classOfCode.put(code, name);
-                String source =
-                        SOURCE.formatted(lines(page.get(0), true), name, lines(code, false));
+                String source = source(name, lines(page.get(0), true), lines(code, false));
                 arguments.add(Files.writeString(folder.resolve(name + ".java"), source).toString());
             }
         }
@@ -69,6 +52,24 @@ final class JavaExamples implements AutoCloseable {
         URL[] classPath = {folder.toUri().toURL()};
         return new JavaExamples(
                 classOfCode, new URLClassLoader(classPath, JavaExamples.class.getClassLoader()));
+    }
+
+    /** Returns a class whose own {@code System} hides the real one, which other threads use too. */
+    private static String source(String name, String imports, String statements) {
+        return """
+               %s
+               public class %s {
+                   static class System {
+                       static java.io.PrintStream out;
+                   }
+
+                   public static void run(java.io.PrintStream out) throws Exception {
+                       System.out = out;
+                       %s
+                   }
+               }
+               """
+                .formatted(imports, name, statements);
     }
 
     private static String lines(String code, boolean imports) {
