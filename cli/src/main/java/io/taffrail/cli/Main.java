@@ -13,6 +13,7 @@ import io.taffrail.cli.node.ServerCommand;
 import io.taffrail.cli.quickstart.QuickstartCommand;
 import io.taffrail.cli.records.ConsumeCommand;
 import io.taffrail.cli.records.ProduceCommand;
+import io.taffrail.cli.recovery.RecoveryCommand;
 import io.taffrail.cli.top.TopCommand;
 import io.taffrail.cli.topic.TopicCommand;
 import java.io.PrintWriter;
@@ -106,6 +107,7 @@ public final class Main {
         commands.put("top", () -> new TopCommand(streams, connection));
         commands.put("bench", () -> BenchCommand.commandLine(streams, connection));
         commands.put("log", () -> LogCommand.commandLine(streams));
+        commands.put("recovery", () -> RecoveryCommand.commandLine(streams));
         commands.put(COMPLETION, () -> new CompletionCommand(streams));
         commands.put("version", () -> new VersionCommand(streams));
         return commands;

@@ -10,6 +10,7 @@ import io.taffrail.controller.membership.GroupChanges;
 import io.taffrail.controller.membership.GroupPeer;
 import io.taffrail.controller.membership.OwnIntroduction;
 import io.taffrail.controller.membership.RemovalCheck;
+import io.taffrail.controller.membership.SuccessorCheck;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.controller.ratis.RaftDirectory;
@@ -190,6 +191,8 @@ public final class ControllerNode implements AutoCloseable {
                 new MemberUpkeep(
                         raft,
                         removal,
+                        new SuccessorCheck(
+                                raft.clusterId(), environment.connections(), environment.onDeath()),
                         environment.clock(),
                         settings.electionTimeout().multipliedBy(COMMIT_TIMEOUTS),
                         this::showMembers);

@@ -8,15 +8,19 @@ import io.taffrail.controller.membership.FollowerWatch;
 import io.taffrail.controller.membership.GroupPlan;
 import io.taffrail.controller.membership.LeaderWatch;
 import io.taffrail.controller.membership.RemovalCheck;
+import io.taffrail.controller.membership.SuccessorCheck;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.controller.ratis.RaftMember;
 import io.taffrail.model.Clock;
+import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -32,10 +36,12 @@ final class MemberUpkeep implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberUpkeep.class);
 
     private static final int IDLE_PATIENCES = 6; // about half a minute with the usual timeouts
+    private static final long SILENT_MS = 1_000;
     private static final Duration MIN_LEADER_PATIENCE = Duration.ofSeconds(5);
 
     private final RaftMember member;
     private final RemovalCheck removal;
+    private final SuccessorCheck successors;
     private final Clock clock;
     private final Consumer<List<QuorumMember>> onMembers;
     private final FollowerWatch watch = new FollowerWatch();
@@ -56,11 +62,13 @@ final class MemberUpkeep implements Runnable {
     MemberUpkeep(
             RaftMember member,
             RemovalCheck removal,
+            SuccessorCheck successors,
             Clock clock,
             Duration patience,
             Consumer<List<QuorumMember>> onMembers) {
         this.member = member;
         this.removal = removal;
+        this.successors = successors;
         this.clock = clock;
         this.commits = new CommitWatch(patience);
         this.idleAtMost = patience.multipliedBy(IDLE_PATIENCES).toNanos();
@@ -89,6 +97,7 @@ final class MemberUpkeep implements Runnable {
         try {
             member.checkAlive();
             lookWhetherRemoved();
+            lookForASuccessor();
             lookWhetherCaughtUp();
             lookForALeader();
             lookAtTheGroup();
@@ -101,6 +110,22 @@ final class MemberUpkeep implements Runnable {
     private void lookWhetherRemoved() {
         if (member.isBeingRemoved()) {
             removal.look(member.configuration(), member.apiAddresses().values());
+        }
+    }
+
+    /**
+     * Asks the members that may belong to a recovered cluster by now: all others while there is no
+     * leader, and on the leader those that do not answer it.
+     */
+    private void lookForASuccessor() {
+        Map<Integer, HostPort> others = new TreeMap<>(member.apiAddresses());
+        for (QuorumMember each : member.members()) { // only this member, unless it leads
+            if (each.sinceContactMs().orElse(0) < SILENT_MS) {
+                others.remove(each.name().nodeId());
+            }
+        }
+        if (member.isLeader() || !member.hasLeader()) {
+            successors.look(others.values(), clock.nanoTime());
         }
     }
 

@@ -28,19 +28,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Internal topic that holds the state of all consumer groups. Thread-safe. */
-final class GroupTopic {
+public final class GroupTopic {
     private static final Logger LOG = LoggerFactory.getLogger(GroupTopic.class);
 
     static final String NAME = TopicEntry.GROUPS;
 
     /** Number of partitions. It never changes, because it decides where a group is. */
-    static final int PARTITIONS = 32;
+    public static final int PARTITIONS = 32;
 
     private static final int REPLICAS = 3;
     private static final Duration AT_MOST = Duration.ofSeconds(10);
     private static final Duration REVIEW = Duration.ofSeconds(10);
 
-    private static final Map<String, String> CONFIGS =
+    /** Settings with which the topic is created. */
+    public static final Map<String, String> CONFIGS =
             Map.of(
                     TopicSetting.CLEANUP_POLICY.key(), "compact",
                     TopicSetting.SEGMENT_BYTES.key(), String.valueOf(16 << 20),

@@ -25,8 +25,8 @@ import java.util.OptionalLong;
  * <p>Thread-safe. Everything that a method stores is durable when the method returns.
  */
 public final class DataDirectory implements AutoCloseable {
-    private static final String LOGS = "logs";
-    private static final String RAFT = "raft";
+    static final String LOGS = "logs";
+    static final String RAFT = "raft";
 
     private final FileSystem files;
     private final Path path;

@@ -168,7 +168,7 @@ final class ControllerStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
         MetadataVersion version = new MetadataVersion(entry.getTerm(), entry.getIndex());
-        Optional<Applied> applied = decide(entry, version);
+        Optional<Applied> applied = decide(state, entry, version);
         advance(
                 applied.map(made -> made.decision().changes()).orElse(List.of()),
                 applied.map(Applied::after).orElseGet(() -> state.at(version)));
@@ -180,7 +180,9 @@ final class ControllerStateMachine extends BaseStateMachine {
                 askedHere && applied.isPresent() ? new AppliedMessage(applied.get()) : NOTHING);
     }
 
-    private Optional<Applied> decide(LogEntryProto entry, MetadataVersion version) {
+    /** Decides the command in an entry. Returns empty if the entry changes nothing. */
+    static Optional<Applied> decide(
+            ControllerState state, LogEntryProto entry, MetadataVersion version) {
         try {
             Optional<Stamped> command =
                     CommandCodec.decode(

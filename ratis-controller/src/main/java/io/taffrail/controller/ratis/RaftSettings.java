@@ -18,7 +18,7 @@ import org.apache.ratis.util.TimeDuration;
  */
 final class RaftSettings {
     private static final int STAGING_GAP_ENTRIES = 1;
-    private static final int MAX_ENTRY_BYTES = 4 << 20;
+    static final int MAX_ENTRY_BYTES = 4 << 20;
 
     /**
      * Size of the largest command that fits into an entry. The rest is for the data that Ratis

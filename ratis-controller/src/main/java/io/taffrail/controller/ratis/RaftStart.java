@@ -132,6 +132,9 @@ public final class RaftStart {
      * the log. A member that was added later knows no others until a leader contacts it.
      */
     private List<RaftPeer> peers(Formation formation) {
+        if (formation.peers().size() == 1) {
+            return List.of(peer(present(formation.self())));
+        }
         return formation.peers().stream().map(this::asListed).map(RaftStart::peer).toList();
     }
 

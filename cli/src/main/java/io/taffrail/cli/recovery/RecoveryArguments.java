@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.recovery;
+
+import io.taffrail.broker.node.NodeRecovery;
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Streams;
+import io.taffrail.model.recovery.RecoveryRequest;
+import io.taffrail.model.recovery.Survivor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Arguments of {@code plan} and {@code apply}: a data directory and the request. */
+final class RecoveryArguments {
+    @Parameters(index = "0", paramLabel = "DIR", description = "The node's data.dir.")
+    private Path directory;
+
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "REPORT",
+            description = "Files from 'recovery inspect -o json', one for each node that is left.")
+    private List<Path> reports;
+
+    @Option(
+            names = "--without-retention",
+            description =
+                    "Set retention.ms and retention.bytes of all topics to -1, so that the nodes delete no expired records when they start. Give it to both plan and apply.")
+    private boolean withoutRetention;
+
+    NodeRecovery open(Streams streams) throws IOException {
+        return NodeRecovery.open(directory, streams.err()::println);
+    }
+
+    RecoveryRequest request() throws IOException {
+        List<Survivor> all = new ArrayList<>();
+        for (Path report : reports) {
+            all.add(ReportFile.read(report));
+        }
+        try {
+            return new RecoveryRequest(all, withoutRetention);
+        } catch (IllegalArgumentException e) {
+            throw new CommandFailedException(e.getMessage(), e);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.recovery;
+
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * Recovery as the operator asks for it. Every node derives the same new cluster from the request,
+ * so the nodes need no connection.
+ *
+ * @param survivors reports on all nodes that take part, ordered by node id
+ * @param withoutRetention whether all topics keep their records, whatever their retention was
+ */
+public record RecoveryRequest(List<Survivor> survivors, boolean withoutRetention) {
+    /**
+     * Checks that the reports fit together.
+     *
+     * @throws IllegalArgumentException if they do not, with a message for the operator
+     */
+    public RecoveryRequest {
+        survivors = survivors.stream().sorted(Comparator.comparingInt(Survivor::nodeId)).toList();
+        for (int i = 1; i < survivors.size(); i++) {
+            requireFit(survivors.get(i - 1), survivors.get(i));
+        }
+        if (survivors.stream().allMatch(each -> each.controllerVersion().isEmpty())) {
+            throw new IllegalArgumentException(
+                    "none of these nodes has a usable copy of the controllers' log. Add the report of a"
+                            + " controller. If all are lost, restore the data directory of one from a backup");
+        }
+    }
+
+    private static void requireFit(Survivor one, Survivor other) {
+        if (one.nodeId() == other.nodeId()) {
+            throw new IllegalArgumentException(
+                    "there are two reports of node "
+                            + one.nodeId()
+                            + ": keep only the one of the directory that the node will use");
+        }
+        if (!one.clusterId().equals(other.clusterId())) {
+            throw new IllegalArgumentException(
+                    "node %d belongs to cluster %s, but node %d to cluster %s: use the reports of one cluster"
+                            .formatted(
+                                    one.nodeId(),
+                                    one.clusterId(),
+                                    other.nodeId(),
+                                    other.clusterId()));
+        }
+    }
+
+    /** Returns the report of a node, or empty if it takes no part. */
+    public Optional<Survivor> node(int nodeId) {
+        return survivors.stream().filter(each -> each.nodeId() == nodeId).findFirst();
+    }
+
+    /**
+     * Returns the controller with the newest log by Raft's order. Of equal ones, the lowest node
+     * id.
+     */
+    public Survivor newestController() {
+        return survivors.stream()
+                .filter(each -> each.controllerVersion().isPresent())
+                .max(
+                        Comparator.comparing(
+                                        (Survivor each) -> each.controllerVersion().orElseThrow())
+                                .thenComparingInt(each -> -each.nodeId()))
+                .orElseThrow();
+    }
+
+    public String oldClusterId() {
+        return survivors.get(0).clusterId();
+    }
+
+    /** Returns the id of the recovered cluster. Any other request has another one. */
+    public UUID newClusterId() {
+        return ClusterLineage.successor(
+                oldClusterId(),
+                survivors.stream()
+                        .map(
+                                each ->
+                                        each.nodeId()
+                                                + " "
+                                                + each.directoryId()
+                                                + " "
+                                                + each.inspectTimeMs())
+                        .collect(Collectors.joining("\n", withoutRetention + "\n", "")));
+    }
+}
