@@ -78,7 +78,9 @@ class RaftPowerCutTest {
                 new RaftStart(settings, directory, events, disk)
                         .start(found.orElseThrow(), List.of(), Optional.empty());
         if (others.length == 0) {
-            assertThat(events.ready.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
+            assertThat(events.ready.await(DEADLINE_SECONDS, TimeUnit.SECONDS))
+                    .as(() -> "leader is ready; reason of its end: " + events.death.getNow("none"))
+                    .isTrue();
         }
         return member;
     }
