@@ -84,6 +84,7 @@ tests:
               summary: Node n1:9652 is running, but has not been ready for 15 minutes.
               description: The node does not do all its work yet, and a rolling restart waits for it.
               runbook: "Open http://n1:9652/readyz: it says what the node is waiting for."
+              manual: docs/operations.md#taffrailnodenotready
 
   - name: controllers without a leader, controllers that are all down, and a change of leader, which is no reason for an alert
     interval: 15s
@@ -142,6 +143,7 @@ tests:
               runbook: >-
                 The metric taffrail_partition_offline names the partitions. `taffrail topic describe TOPIC` shows their replicas: start
                 the brokers in the column ISR, or in ELR if ISR is empty.
+              manual: docs/operations.md#taffrailpartitionsoffline
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 4m
@@ -207,4 +209,27 @@ tests:
         eval_time: 7m
         exp_samples:
           - labels: ALERTS{alertname="TaffrailDiskNotWritable", alertstate="firing", severity="critical", instance="broker:9652"}
+            value: 1
+
+  - name: a certificate whose last 14 days begin after 10 minutes, one that is renewed in time, and one that has expired
+    interval: 15s
+    input_series:
+      - series: taffrail_tls_certificate_expiry_seconds{instance="expiring:9652"}
+        values: 1210200x80
+      - series: taffrail_tls_certificate_expiry_seconds{instance="renewed:9652"}
+        values: 1210200x48 9000000x31
+      - series: taffrail_tls_certificate_expiry_seconds{instance="expired:9652"}
+        values: 0x80
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertname="TaffrailCertificateExpiresSoon", alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - labels: '{instance="expired:9652"}'
+            value: 1
+      - expr: count by (instance) (ALERTS{alertname="TaffrailCertificateExpiresSoon", alertstate="firing", severity="warning"})
+        eval_time: 16m
+        exp_samples:
+          - labels: '{instance="expired:9652"}'
+            value: 1
+          - labels: '{instance="expiring:9652"}'
             value: 1

@@ -1,6 +1,6 @@
 # Alert rules for Prometheus. They expect a scrape job whose name contains `taffrail`. It scrapes all nodes, every 30 s or more
 # often, and may add the label `cluster`.
-# summary: what happened. description: what that means. runbook: what to do.
+# summary: what happened. description: what that means. runbook: what to do. manual: the section with all steps.
 # Check them:  promtool check rules alerts.yml && promtool test rules alerts-test.yml
 groups:
   - name: taffrail
@@ -16,6 +16,7 @@ groups:
           runbook: >-
             Check the network between Prometheus and the nodes, and start the nodes that are down. The last lines of a node's log say
             why it stopped.
+          manual: docs/operations.md#taffrailclusterdown
 
       - alert: TaffrailNodeDown
         expr: up{job=~".*taffrail.*"} == 0
@@ -28,6 +29,7 @@ groups:
             Other nodes serve its partitions, except those with a single replica. If one more node fails, partitions may refuse writes.
           runbook: >-
             Start the node again. The last lines of its log say why it stopped. Do not stop another node until this one is ready.
+          manual: docs/operations.md#taffrailnodedown
 
       - alert: TaffrailNodeNotReady
         expr: taffrail_node_ready == 0
@@ -39,6 +41,7 @@ groups:
           description: The node does not do all its work yet, and a rolling restart waits for it.
           runbook: >-
             Open http://{{ $labels.instance }}/readyz: it says what the node is waiting for.
+          manual: docs/operations.md#taffrailnodenotready
 
       - alert: TaffrailNoActiveController
         expr: count by (cluster) (taffrail_node_info) unless on (cluster) taffrail_controller_active == 1
@@ -52,6 +55,7 @@ groups:
           runbook: >-
             Start the controllers that are down: a majority of them must run. If a majority is running, check that they reach each
             other's raft.listen address.
+          manual: docs/operations.md#taffrailnoactivecontroller
 
       - alert: TaffrailPartitionsOffline
         expr: max by (cluster) (taffrail_controller_partitions_offline) > 0
@@ -64,6 +68,7 @@ groups:
           runbook: >-
             The metric taffrail_partition_offline names the partitions. `taffrail topic describe TOPIC` shows their replicas: start the
             brokers in the column ISR, or in ELR if ISR is empty.
+          manual: docs/operations.md#taffrailpartitionsoffline
 
       - alert: TaffrailPartitionsUnderMinIsr
         expr: max by (cluster) (taffrail_controller_partitions_under_min_isr) > 0
@@ -77,6 +82,7 @@ groups:
             Run `taffrail cluster health`, and start the brokers that are down. If all are running, the metric
             taffrail_partition_under_min_isr names the partitions, and `taffrail topic describe TOPIC` shows which replicas lag. Look at
             the disks and logs of their brokers.
+          manual: docs/operations.md#taffrailpartitionsunderminisr
 
       - alert: TaffrailPartitionsUnderReplicated
         expr: max by (cluster) (taffrail_controller_partitions_under_replicated) > 0
@@ -89,6 +95,7 @@ groups:
           runbook: >-
             Run `taffrail cluster health`: it names the brokers that are down or catching up. Start a broker that is down. If it is lost
             for good, run `taffrail broker decommission ID`, which copies its replicas to other brokers.
+          manual: docs/operations.md#taffrailpartitionsunderreplicated
 
       - alert: TaffrailCommittedRecordsMissing
         expr: max by (cluster) (taffrail_controller_partitions_contradicted) > 0
@@ -103,6 +110,7 @@ groups:
           runbook: >-
             Do not delete any data. `taffrail cluster health` says how to choose the replica whose records are kept. `taffrail topic
             describe TOPIC` shows the replicas.
+          manual: docs/operations.md#taffrailcommittedrecordsmissing
 
       - alert: TaffrailReplicaFaulty
         expr: taffrail_replicas_faulty > 0
@@ -117,6 +125,7 @@ groups:
           runbook: >-
             The node's log names the files and the reason. Check the disk. If it is failing, replace it, and run `taffrail cluster
             replace-disk NODE`.
+          manual: docs/operations.md#taffrailreplicafaulty
 
       - alert: TaffrailDiskNotWritable
         expr: taffrail_disk_writable == 0
@@ -130,6 +139,7 @@ groups:
             `taffrail broker describe ID` shows the state of the disk and its free space. If it is full, enlarge it or shorten the
             retention of large topics with `taffrail topic alter`. If it has failed, replace it, and run `taffrail cluster replace-disk
             NODE`.
+          manual: docs/operations.md#taffraildisknotwritable
 
       - alert: TaffrailDiskNearlyFull
         expr: |
@@ -144,3 +154,16 @@ groups:
           runbook: >-
             Enlarge the disk, shorten the retention of large topics with `taffrail topic alter`, or add a broker and run
             `taffrail cluster reassign --balance`.
+          manual: docs/operations.md#taffraildisknearlyfull
+
+      - alert: TaffrailCertificateExpiresSoon
+        expr: taffrail_tls_certificate_expiry_seconds - time() < 14 * 24 * 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.instance }} expires within 14 days, or has expired.
+          description: After that, clients and other nodes cannot connect to the node.
+          runbook: >-
+            Replace the files of the certificate and its key. The node reads them without a restart. If it refuses them, its log says why.
+          manual: docs/operations.md#taffrailcertificateexpiressoon

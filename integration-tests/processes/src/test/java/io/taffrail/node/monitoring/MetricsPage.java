@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -16,7 +17,7 @@ import java.util.regex.Pattern;
  * @param families metrics by name
  * @param samples names of all time series, such as {@code taffrail_flush_latency_seconds_bucket}
  */
-record MetricsPage(Map<String, Family> families, Set<String> samples) {
+public record MetricsPage(Map<String, Family> families, Set<String> samples) {
     /** Metrics of the JVM that the catalogue names. The others depend on the JDK. */
     private static final Set<String> OF_THE_JVM =
             Set.of(
@@ -35,7 +36,7 @@ record MetricsPage(Map<String, Family> families, Set<String> samples) {
     private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"(?:[^\"\\\\]|\\\\.)*\",?");
 
     /** Name, type and help text of a metric, with the labels of its samples. */
-    record Family(String name, String help, String type, Set<String> labels) {
+    public record Family(String name, String help, String type, Set<String> labels) {
         private String row() {
             List<String> quoted = labels.stream().map(label -> "`" + label + "`").toList();
             return "| `%s` | %s | %s | %s | %s |%n"
@@ -53,7 +54,7 @@ record MetricsPage(Map<String, Family> families, Set<String> samples) {
     }
 
     /** Parses Prometheus' text format. */
-    static MetricsPage parse(String text) {
+    public static MetricsPage parse(String text) {
         Map<String, Family> families = new TreeMap<>();
         Set<String> samples = new TreeSet<>();
         String help = "";
@@ -105,6 +106,11 @@ record MetricsPage(Map<String, Family> families, Set<String> samples) {
 
     /** Returns the table of the catalogue, in Markdown. */
     String catalogue() {
+        return catalogue(name -> name.startsWith("taffrail_") || OF_THE_JVM.contains(name));
+    }
+
+    /** Returns a table of the metrics with these names, in Markdown. */
+    public String catalogue(Predicate<String> listed) {
         StringBuilder table =
                 new StringBuilder(
                         """
@@ -112,10 +118,7 @@ record MetricsPage(Map<String, Family> families, Set<String> samples) {
                         | --- | --- | --- | --- | --- |
                         """);
         families.values().stream()
-                .filter(
-                        each ->
-                                each.name().startsWith("taffrail_")
-                                        || OF_THE_JVM.contains(each.name()))
+                .filter(each -> listed.test(each.name()))
                 .forEach(each -> table.append(each.row()));
         return table.toString();
     }

@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 class MonitoringIT {
     private static final Path CATALOGUE = Path.of("../..", "docs", "metrics.md");
     private static final String HEADING = "## All metrics\n\n";
+    private static final String SECURED = "\n### Only on a secured node\n";
     private static final String WRITE = "taffrail.docs.write";
     private static final Path DASHBOARD = monitoring("dashboard.json");
     private static final Path ALERTS = monitoring("alerts.yml");
@@ -100,10 +102,49 @@ class MonitoringIT {
                 .build();
     }
 
+    /**
+     * Returns the end of the catalogue, which the tests of a secured node compare with that node.
+     */
+    private static String securedPart() throws IOException {
+        String page = Files.readString(CATALOGUE);
+        return page.substring(page.indexOf(SECURED));
+    }
+
+    @Test
+    void everyAlertPointsToItsSectionOfTheManual() throws IOException {
+        List<String> alerts = new ArrayList<>();
+        List<String> rules = List.of(Files.readString(ALERTS).split("- alert: ", -1));
+        String page = Files.readString(Path.of("../..", "docs", "operations.md"));
+        for (String rule : rules.subList(1, rules.size())) {
+            String name = rule.lines().findFirst().orElseThrow();
+            alerts.add(name);
+            assertThat(rule)
+                    .contains("manual: docs/operations.md#" + name.toLowerCase(Locale.ROOT) + "\n");
+            assertThat(page)
+                    .contains(
+                            "### "
+                                    + name
+                                    + "\n\n"
+                                    + (rule.contains("severity: critical")
+                                            ? "Critical: "
+                                            : "Warning: "));
+        }
+
+        assertThat(
+                        page.lines()
+                                .filter(line -> line.startsWith("### Taffrail"))
+                                .map(line -> line.substring(4)))
+                .containsExactlyInAnyOrderElementsOf(alerts);
+    }
+
     @Test
     void theCatalogueListsEveryMetric() throws IOException {
         String page = Files.readString(CATALOGUE);
-        String text = page.substring(0, page.indexOf(HEADING)) + HEADING + live.catalogue();
+        String text =
+                page.substring(0, page.indexOf(HEADING))
+                        + HEADING
+                        + live.catalogue()
+                        + securedPart();
         if (Boolean.getBoolean(WRITE)) {
             Files.writeString(CATALOGUE, text);
             page = text;
@@ -119,13 +160,15 @@ class MonitoringIT {
 
     @Test
     void theDashboardAndTheAlertsUseMetricsThatExist() throws IOException {
+        Set<String> served = new TreeSet<>(live.samples());
+        METRIC.matcher(securedPart()).results().forEach(metric -> served.add(metric.group()));
         for (Path file : List.of(DASHBOARD, ALERTS)) {
             Set<String> named = new TreeSet<>();
             Matcher matcher = METRIC.matcher(Files.readString(file));
             while (matcher.find()) {
                 named.add(matcher.group());
             }
-            assertThat(named).as("%s", file).isNotEmpty().isSubsetOf(live.samples());
+            assertThat(named).as("%s", file).isNotEmpty().isSubsetOf(served);
         }
     }
 

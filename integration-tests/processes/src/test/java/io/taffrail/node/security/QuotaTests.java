@@ -21,7 +21,10 @@ import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
 import io.taffrail.node.errors.Provokes;
+import io.taffrail.node.monitoring.MetricsPage;
 import io.taffrail.workload.Deadline;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,6 +83,35 @@ public abstract class QuotaTests {
         assertThat(Calls.get(node, node.administrator(), "/metrics").body())
                 .contains(
                         "taffrail_quota_delay_seconds_total{principal=\"token:writer\",quota=\"bytes_in\"}");
+    }
+
+    /** Among the tests of quotas, because the metric of delays exists only after a delay. */
+    @Test
+    void theCatalogueListsTheMetricsOfASecuredNode() throws Exception {
+        ManagedChannel channel = node.channel(limited("measured", 10 * RECORD_BYTES, 0, 0));
+        Calls.refusal(() -> Calls.append(channel, "not-allowed", 1));
+        Deadline.await(
+                "a request was delayed",
+                () -> {
+                    Calls.append(channel, "measured", 6 * RECORD_BYTES);
+                    return metrics().contains("taffrail_quota_delay_seconds_total{");
+                });
+        String page = Files.readString(Path.of("../..", "docs", "metrics.md"));
+        String heading = "### Only on a secured node\n\n";
+        String ofAllNodes = page.substring(0, page.indexOf(heading));
+
+        assertThat(page.substring(ofAllNodes.length() + heading.length()))
+                .isEqualTo(
+                        MetricsPage.parse(metrics())
+                                .catalogue(
+                                        name ->
+                                                name.startsWith("taffrail_")
+                                                        && !ofAllNodes.contains(
+                                                                "| `" + name + "` |")));
+    }
+
+    private String metrics() throws Exception {
+        return Calls.get(node, node.administrator(), "/metrics").body();
     }
 
     @Test
