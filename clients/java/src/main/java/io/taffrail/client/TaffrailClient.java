@@ -3,6 +3,7 @@ package io.taffrail.client;
 
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Libraries;
+import io.taffrail.client.connection.Waits;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.client.group.StreamingGroupConsumer;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -139,14 +139,7 @@ public final class TaffrailClient implements AutoCloseable {
      * @throws TaffrailException if the call failed
      */
     public static <T> T await(CompletableFuture<T> future) {
-        try {
-            return future.join();
-        } catch (CompletionException e) {
-            if (e.getCause() instanceof TaffrailException refused) {
-                throw refused;
-            }
-            throw e;
-        }
+        return Waits.await(future);
     }
 
     private void requireOpen() {

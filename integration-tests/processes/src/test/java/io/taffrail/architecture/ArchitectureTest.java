@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
@@ -15,6 +16,7 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.taffrail.client.TaffrailClient;
 import io.taffrail.model.Clock;
 import java.util.stream.Stream;
 
@@ -107,6 +109,16 @@ class ArchitectureTest {
                                             other.getPackageName().startsWith("io.taffrail.broker")
                                                     && !other.getPackageName()
                                                             .equals("io.taffrail.broker.node")));
+
+    @ArchTest
+    static final ArchRule THE_PARTS_OF_THE_CLIENT_DO_NOT_KNOW_WHAT_CREATES_THEM =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.taffrail.client..")
+                    .and(DescribedPredicate.not(belongToAnyOf(TaffrailClient.class)))
+                    .should()
+                    .dependOnClassesThat(belongToAnyOf(TaffrailClient.class))
+                    .because("it depends on all of them, so each such use is a cycle");
 
     @ArchTest
     static final ArchRule GENERATED_TYPES_STAY_OUT_OF_THE_CLIENTS_INTERFACE =

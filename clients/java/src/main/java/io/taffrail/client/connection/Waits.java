@@ -4,6 +4,8 @@ package io.taffrail.client.connection;
 import io.taffrail.client.TaffrailException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 
 /** Rules that the blocking methods of the client share. */
@@ -12,6 +14,18 @@ public final class Waits {
     private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;
 
     private Waits() {}
+
+    /** Waits for a result despite interrupts. Throws a {@link TaffrailException} unwrapped. */
+    public static <T> T await(CompletableFuture<T> future) {
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof TaffrailException refused) {
+                throw refused;
+            }
+            throw e;
+        }
+    }
 
     /** Returns any timeout in nanoseconds. A negative one means no waiting. */
     public static long nanos(Duration timeout) {

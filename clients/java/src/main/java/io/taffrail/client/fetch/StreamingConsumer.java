@@ -7,7 +7,6 @@ import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.ConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
-import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
@@ -75,7 +74,7 @@ public final class StreamingConsumer implements Consumer {
 
     @Override
     public void assignAll(String topic, StartFrom start) {
-        TopicInfo info = TaffrailClient.await(connection.metadata().topic(topic));
+        TopicInfo info = Waits.await(connection.metadata().topic(topic));
         List<PartitionReader> readers = new ArrayList<>();
         for (int partition = 0; partition < info.partitionCount(); partition++) {
             readers.add(
@@ -175,7 +174,7 @@ public final class StreamingConsumer implements Consumer {
         Map<PartitionRef, OffsetSpec> specs = new LinkedHashMap<>();
         partitions.forEach(partition -> specs.put(partition, spec));
         Map<PartitionRef, Long> offsets = new LinkedHashMap<>();
-        for (var found : TaffrailClient.await(admin.listOffsets(specs)).entrySet()) {
+        for (var found : Waits.await(admin.listOffsets(specs)).entrySet()) {
             ListedOffset offset = found.getValue();
             if (offset.error().isPresent()) {
                 throw offset.error().get();

@@ -4,9 +4,9 @@ package io.taffrail.client.group;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
-import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
+import io.taffrail.client.connection.Waits;
 import java.util.Map;
 
 /**
@@ -44,8 +44,7 @@ final class StartOffsets {
     }
 
     private ListedOffset ask(OffsetSpec spec) {
-        ListedOffset found =
-                TaffrailClient.await(admin.listOffsets(Map.of(partition, spec))).get(partition);
+        ListedOffset found = Waits.await(admin.listOffsets(Map.of(partition, spec))).get(partition);
         if (found.error().isPresent()) {
             throw found.error().get();
         }

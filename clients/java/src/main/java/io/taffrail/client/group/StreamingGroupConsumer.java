@@ -9,7 +9,6 @@ import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
-import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.ClusterMetadata;
 import io.taffrail.client.connection.Connection;
@@ -399,12 +398,12 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public void commit() {
-        TaffrailClient.await(commitAsync());
+        Waits.await(commitAsync());
     }
 
     @Override
     public void commit(ConsumerRecord processed) {
-        TaffrailClient.await(commitAsync(processed));
+        Waits.await(commitAsync(processed));
     }
 
     @Override

@@ -6,7 +6,6 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.RecordMetadata;
-import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
@@ -271,7 +270,7 @@ public final class StreamingProducer implements Producer {
     @Override
     public void flush() {
         turn.requireOtherThread("flush");
-        TaffrailClient.await(flushed());
+        Waits.await(flushed());
     }
 
     /** Sends all waiting records. Completes when they are done, with those that failed. */
