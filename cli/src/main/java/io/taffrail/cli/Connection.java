@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli;
 
-import io.taffrail.client.Admin;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.control.RemoteAdmin;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -44,9 +44,9 @@ public final class Connection {
     }
 
     /** Makes one admin call with a new client, and waits for its result. */
-    public <T> T ask(Function<Admin, CompletableFuture<T>> call) {
+    public <T> T ask(Function<RemoteAdmin, CompletableFuture<T>> call) {
         try (TaffrailClient client = open()) {
-            return TaffrailClient.await(call.apply(client.admin()));
+            return TaffrailClient.await(call.apply(RemoteAdmin.of(client.admin())));
         }
     }
 

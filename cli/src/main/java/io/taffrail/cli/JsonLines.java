@@ -31,6 +31,13 @@ public final class JsonLines implements Closeable {
         void writeTo(JsonGenerator json) throws IOException;
     }
 
+    /** Prints one object as a line. */
+    public static void print(OutputStream out, Fields fields) throws IOException {
+        try (JsonLines lines = new JsonLines(out)) {
+            lines.line(fields);
+        }
+    }
+
     /** Writes one object as a line. */
     public void line(Fields fields) throws IOException {
         json.writeStartObject();

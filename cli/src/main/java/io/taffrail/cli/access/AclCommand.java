@@ -5,19 +5,18 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import io.taffrail.cli.json.AccessJson;
-import io.taffrail.client.Admin;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.AccessCheck;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.Permission;
 import java.io.IOException;
-import java.util.Collection;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -38,17 +37,14 @@ public final class AclCommand {
 
     @Command(name = "list", description = "List the rules, sorted by principal.")
     void list(@Mixin OutputOption output) throws IOException {
-        Collection<AccessRule> rules = connection.ask(Admin::describeAccess).rules();
+        List<Reply<AccessRule>> rules = connection.ask(admin -> admin.access().rules());
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                for (AccessRule rule : rules) {
-                    lines.line(json -> AccessJson.rule(json, rule));
-                }
-            }
+            ProtoJson.print(streams.out(), rules);
             return;
         }
         Table table = new Table("PRINCIPAL", "OPERATION", "RESOURCE");
-        rules.forEach(rule -> table.row(rule.principal(), rule.operation(), rule.resource()));
+        Reply.values(rules)
+                .forEach(rule -> table.row(rule.principal(), rule.operation(), rule.resource()));
         table.writeTo(streams.out());
     }
 
@@ -79,12 +75,11 @@ public final class AclCommand {
         AccessRule asked = arguments.exact();
         Permission permission =
                 new Permission(asked.operation(), asked.kind(), asked.name().text());
-        AccessCheck check =
-                connection.ask(admin -> admin.checkAccess(asked.principal().text(), permission));
+        Reply<AccessCheck> reply =
+                connection.ask(admin -> admin.access().check(asked.principal().text(), permission));
+        AccessCheck check = reply.value();
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> AccessJson.check(json, check));
-            }
+            ProtoJson.print(streams.out(), reply);
         } else {
             streams.out().write((PlainText.line(sentence(check)) + "\n").getBytes(UTF_8));
         }

@@ -3,19 +3,18 @@ package io.taffrail.cli.access;
 
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.Units;
-import io.taffrail.cli.json.AccessJson;
-import io.taffrail.client.Admin;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.PatternChecks;
 import io.taffrail.model.access.Quota;
 import java.io.IOException;
-import java.util.Collection;
+import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -82,23 +81,20 @@ public final class QuotaCommand {
 
     @Command(name = "list", description = "List the quotas, sorted by principal. 0 means no limit.")
     void list(@Mixin OutputOption output) throws IOException {
-        Collection<Quota> quotas = connection.ask(Admin::describeAccess).quotas();
+        List<Reply<Quota>> quotas = connection.ask(admin -> admin.access().quotas());
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                for (Quota quota : quotas) {
-                    lines.line(json -> AccessJson.quota(json, quota));
-                }
-            }
+            ProtoJson.print(streams.out(), quotas);
             return;
         }
         Table table = new Table("PRINCIPAL", "BYTES IN/S", "BYTES OUT/S", "REQUESTS/S");
-        quotas.forEach(
-                quota ->
-                        table.row(
-                                quota.principal(),
-                                quota.bytesIn(),
-                                quota.bytesOut(),
-                                quota.requests()));
+        Reply.values(quotas)
+                .forEach(
+                        quota ->
+                                table.row(
+                                        quota.principal(),
+                                        quota.bytesIn(),
+                                        quota.bytesOut(),
+                                        quota.requests()));
         table.writeTo(streams.out());
     }
 

@@ -72,9 +72,7 @@ final class FiguresPrinter {
     }
 
     static void writeJson(Figures figures, OutputStream out) throws IOException {
-        try (JsonLines lines = new JsonLines(out)) {
-            lines.line(json -> fields(json, figures));
-        }
+        JsonLines.print(out, json -> fields(json, figures));
     }
 
     private static void fields(JsonGenerator json, Figures figures) throws IOException {

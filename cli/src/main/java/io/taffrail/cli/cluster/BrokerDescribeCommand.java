@@ -5,15 +5,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import io.taffrail.cli.json.BrokerJson;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.BrokerEndpoint;
 import io.taffrail.client.admin.DirectoryDescription;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.Locale;
@@ -43,16 +42,12 @@ final class BrokerDescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        BrokerDescription broker;
-        try (TaffrailClient client = connection.open()) {
-            broker = TaffrailClient.await(client.admin().describeBroker(brokerId));
-        }
+        Reply<BrokerDescription> broker =
+                connection.ask(admin -> admin.cluster().describeBroker(brokerId));
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> BrokerJson.description(json, broker));
-            }
+            ProtoJson.print(streams.out(), broker);
         } else {
-            writeTables(broker);
+            writeTables(broker.value());
         }
         return ExitCode.OK;
     }

@@ -2,12 +2,11 @@
 package io.taffrail.cli.cluster;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.json.ClusterJson;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -31,16 +30,11 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ClusterDescription cluster;
-        try (TaffrailClient client = connection.open()) {
-            cluster = TaffrailClient.await(client.admin().describeCluster());
-        }
+        Reply<ClusterDescription> cluster = connection.ask(admin -> admin.cluster().describe());
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> ClusterJson.description(json, cluster));
-            }
+            ProtoJson.print(streams.out(), cluster);
         } else {
-            ClusterTables.write(cluster, streams.out());
+            ClusterTables.write(cluster.value(), streams.out());
         }
         return ExitCode.OK;
     }

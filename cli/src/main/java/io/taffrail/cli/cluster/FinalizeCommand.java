@@ -2,11 +2,11 @@
 package io.taffrail.cli.cluster;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.FinalizedLevel;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -39,20 +39,12 @@ final class FinalizeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        FinalizedLevel level;
-        try (TaffrailClient client = connection.open()) {
-            level = TaffrailClient.await(client.admin().finalizeFeatureLevel(dryRun));
-        }
+        Reply<FinalizedLevel> level =
+                connection.ask(admin -> admin.controllers().finalizeFeatureLevel(dryRun));
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(
-                        json -> {
-                            json.writeNumberField("featureLevel", level.featureLevel());
-                            json.writeBooleanField("raised", level.raised());
-                        });
-            }
+            ProtoJson.print(streams.out(), level);
         }
-        streams.err().println(text(level));
+        streams.err().println(text(level.value()));
         return ExitCode.OK;
     }
 

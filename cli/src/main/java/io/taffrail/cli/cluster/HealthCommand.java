@@ -7,11 +7,13 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.json.ClusterJson;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.QuorumDescription;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.time.Duration;
@@ -46,20 +48,20 @@ final class HealthCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ClusterDescription cluster;
+        Reply<ClusterDescription> cluster;
         Optional<QuorumDescription> quorum;
         try (TaffrailClient client = connection.open()) {
-            cluster = TaffrailClient.await(client.admin().describeCluster());
+            cluster = TaffrailClient.await(RemoteAdmin.of(client.admin()).cluster().describe());
             quorum =
-                    cluster.activeControllerId().isPresent()
+                    cluster.value().activeControllerId().isPresent()
                             ? quorum(client.admin().describeQuorum(), QUORUM_AT_MOST)
                             : Optional.empty();
         }
-        List<String> ailments = Ailments.of(cluster, quorum);
+        List<String> ailments = Ailments.of(cluster.value(), quorum);
         if (output.json()) {
             writeJson(cluster, ailments);
         } else {
-            writeText(cluster, ailments);
+            writeText(cluster.value(), ailments);
         }
         return ailments.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
@@ -101,20 +103,20 @@ final class HealthCommand implements Callable<Integer> {
         streams.out().write(text.toString().getBytes(UTF_8));
     }
 
-    private void writeJson(ClusterDescription cluster, List<String> ailments) throws IOException {
-        try (JsonLines lines = new JsonLines(streams.out())) {
-            lines.line(
-                    json -> {
-                        json.writeBooleanField("healthy", ailments.isEmpty());
-                        json.writeArrayFieldStart("reasons");
-                        for (String ailment : ailments) {
-                            json.writeString(ailment);
-                        }
-                        json.writeEndArray();
-                        json.writeObjectFieldStart("health");
-                        ClusterJson.health(json, cluster.health());
-                        json.writeEndObject();
-                    });
-        }
+    private void writeJson(Reply<ClusterDescription> cluster, List<String> ailments)
+            throws IOException {
+        JsonLines.print(
+                streams.out(),
+                json -> {
+                    json.writeBooleanField("healthy", ailments.isEmpty());
+                    json.writeArrayFieldStart("reasons");
+                    for (String ailment : ailments) {
+                        json.writeString(ailment);
+                    }
+                    json.writeEndArray();
+                    json.writeObjectFieldStart("health");
+                    ProtoJson.fieldsOf(json, cluster, "health");
+                    json.writeEndObject();
+                });
     }
 }

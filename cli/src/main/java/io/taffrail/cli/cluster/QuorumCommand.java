@@ -4,14 +4,13 @@ package io.taffrail.cli.cluster;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import io.taffrail.cli.json.ClusterJson;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.admin.QuorumPeer;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -36,16 +35,11 @@ final class QuorumCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        QuorumDescription quorum;
-        try (TaffrailClient client = connection.open()) {
-            quorum = TaffrailClient.await(client.admin().describeQuorum());
-        }
+        Reply<QuorumDescription> quorum = connection.ask(admin -> admin.cluster().describeQuorum());
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> ClusterJson.quorum(json, quorum));
-            }
+            ProtoJson.print(streams.out(), quorum);
         } else {
-            writeTables(quorum);
+            writeTables(quorum.value());
         }
         return ExitCode.OK;
     }

@@ -8,11 +8,13 @@ import io.taffrail.cli.Interruption;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.json.WatchJson;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ClusterEvent;
 import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.concurrent.BlockingQueue;
@@ -36,7 +38,7 @@ final class WatchCommand implements Callable<Integer> {
 
     private final Streams streams;
     private final Connection connection;
-    private final BlockingQueue<ClusterUpdate> updates = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Reply<ClusterUpdate>> updates = new LinkedBlockingQueue<>();
 
     @Mixin private OutputOption output;
 
@@ -49,12 +51,14 @@ final class WatchCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         try (TaffrailClient client = connection.open();
                 Interruption interruption = Interruption.listen(streams, () -> {});
-                ClusterWatch watch = client.admin().watchCluster(updates::add)) {
+                ClusterWatch watch = RemoteAdmin.of(client.admin()).cluster().watch(updates::add)) {
             while (!interruption.asked()) {
-                ClusterUpdate update = updates.poll(LOOK_EVERY_MS, TimeUnit.MILLISECONDS);
+                boolean ended =
+                        watch.ended().isDone(); // read first, because updates precede the end
+                Reply<ClusterUpdate> update = updates.poll(LOOK_EVERY_MS, TimeUnit.MILLISECONDS);
                 if (update != null) {
                     show(update);
-                } else if (watch.ended().isDone()) {
+                } else if (ended) {
                     TaffrailClient.await(watch.ended());
                     break;
                 }
@@ -63,11 +67,17 @@ final class WatchCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private void show(ClusterUpdate update) throws IOException {
+    private void show(Reply<ClusterUpdate> reply) throws IOException {
+        ClusterUpdate update = reply.value();
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> WatchJson.update(json, update));
-            }
+            JsonLines.print(
+                    streams.out(),
+                    json -> {
+                        ProtoJson.fields(json, reply);
+                        if (update.restarted()) {
+                            json.writeBooleanField("restarted", true);
+                        }
+                    });
             return;
         }
         if (update.restarted()) {

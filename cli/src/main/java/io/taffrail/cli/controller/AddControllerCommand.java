@@ -13,6 +13,8 @@ import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.ControllerRef;
 import io.taffrail.client.admin.NewController;
 import io.taffrail.client.admin.QuorumPeer;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.util.List;
@@ -94,7 +96,7 @@ public final class AddControllerCommand implements Callable<Integer> {
         return QuorumMembers.change(connection, streams, output, this::add);
     }
 
-    private List<QuorumPeer> add(Admin admin) throws CommandFailedException {
+    private List<Reply<QuorumPeer>> add(RemoteAdmin admin) throws CommandFailedException {
         NewController added =
                 new NewController(
                         new ControllerRef(nodeId, directoryId),
@@ -103,7 +105,7 @@ public final class AddControllerCommand implements Callable<Integer> {
                         replaced == null
                                 ? Optional.empty()
                                 : Optional.of(QuorumMembers.find(admin, replaced, null)));
-        return TaffrailClient.await(admin.addController(added));
+        return TaffrailClient.await(admin.controllers().add(added));
     }
 
     private String apiOfBroker(Admin admin) throws CommandFailedException {

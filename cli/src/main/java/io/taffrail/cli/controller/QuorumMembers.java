@@ -3,15 +3,16 @@ package io.taffrail.cli.controller;
 
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import io.taffrail.cli.json.ClusterJson;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ControllerRef;
 import io.taffrail.client.admin.QuorumPeer;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -64,32 +65,28 @@ final class QuorumMembers {
 
     /** Change to the group. Returns the members after the change. */
     interface Change {
-        List<QuorumPeer> make(Admin admin) throws IOException;
+        List<Reply<QuorumPeer>> make(RemoteAdmin admin) throws IOException;
     }
 
     /** Runs a change and shows the members after it. */
     static int change(Connection connection, Streams streams, OutputOption output, Change change)
             throws IOException {
-        List<QuorumPeer> peers;
+        List<Reply<QuorumPeer>> peers;
         try (TaffrailClient client = connection.open()) {
-            peers = change.make(client.admin());
+            peers = change.make(RemoteAdmin.of(client.admin()));
         }
         show(peers, streams, output);
         return ExitCode.OK;
     }
 
-    private static void show(List<QuorumPeer> peers, Streams streams, OutputOption output)
+    private static void show(List<Reply<QuorumPeer>> peers, Streams streams, OutputOption output)
             throws IOException {
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                for (QuorumPeer peer : peers) {
-                    lines.line(json -> ClusterJson.peer(json, peer));
-                }
-            }
+            ProtoJson.print(streams.out(), peers);
             return;
         }
         Table table = new Table("NODE", "ROLE", "RAFT", "API", "DIRECTORY");
-        for (QuorumPeer peer : peers) {
+        for (QuorumPeer peer : Reply.values(peers)) {
             table.row(
                     peer.nodeId(),
                     peer.role().name().toLowerCase(Locale.ROOT),

@@ -6,9 +6,10 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.QuorumPeer;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -60,8 +61,8 @@ public final class RemoveControllerCommand implements Callable<Integer> {
         return QuorumMembers.change(connection, streams, output, this::remove);
     }
 
-    private List<QuorumPeer> remove(Admin admin) throws CommandFailedException {
+    private List<Reply<QuorumPeer>> remove(RemoteAdmin admin) throws CommandFailedException {
         return TaffrailClient.await(
-                admin.removeController(QuorumMembers.find(admin, nodeId, directoryId)));
+                admin.controllers().remove(QuorumMembers.find(admin, nodeId, directoryId)));
     }
 }

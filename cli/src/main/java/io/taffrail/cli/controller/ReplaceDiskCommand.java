@@ -4,17 +4,18 @@ package io.taffrail.cli.controller;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
-import io.taffrail.cli.json.ReassignmentJson;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.LostDisk;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -141,7 +142,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
 
     private void replaceBroker(Admin admin, LostVote vote) throws IOException {
         try {
-            tell(TaffrailClient.await(admin.replaceDisk(nodeId)));
+            tell(TaffrailClient.await(RemoteAdmin.of(admin).departures().replaceDisk(nodeId)));
         } catch (TaffrailException e) {
             if (!vote.isSilent()) {
                 throw e;
@@ -150,11 +151,10 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
         }
     }
 
-    private void tell(LostDisk lost) throws IOException {
+    private void tell(Reply<LostDisk> reply) throws IOException {
+        LostDisk lost = reply.value();
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> ReassignmentJson.lostDisk(json, lost));
-            }
+            ProtoJson.print(streams.out(), reply);
         }
         streams.err()
                 .println(

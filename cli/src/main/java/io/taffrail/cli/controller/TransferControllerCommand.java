@@ -3,11 +3,11 @@ package io.taffrail.cli.controller;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.ActiveController;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
@@ -40,19 +40,12 @@ public final class TransferControllerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ActiveController active;
-        try (TaffrailClient client = connection.open()) {
-            OptionalInt target = nodeId == null ? OptionalInt.empty() : OptionalInt.of(nodeId);
-            active = TaffrailClient.await(client.admin().transferControllerLeadership(target));
-        }
+        OptionalInt target = nodeId == null ? OptionalInt.empty() : OptionalInt.of(nodeId);
+        Reply<ActiveController> reply =
+                connection.ask(admin -> admin.controllers().transferLeadership(target));
+        ActiveController active = reply.value();
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(
-                        json -> {
-                            json.writeNumberField("leaderId", active.nodeId());
-                            JsonLines.int64(json, "term", active.term());
-                        });
-            }
+            ProtoJson.print(streams.out(), reply);
         }
         streams.err()
                 .println(

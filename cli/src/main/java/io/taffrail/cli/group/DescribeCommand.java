@@ -2,12 +2,11 @@
 package io.taffrail.cli.group;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.json.GroupJson;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.GroupDescription;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -41,16 +40,11 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        GroupDescription group;
-        try (TaffrailClient client = connection.open()) {
-            group = TaffrailClient.await(client.admin().describeGroup(groupId));
-        }
+        Reply<GroupDescription> group = connection.ask(admin -> admin.groups().describe(groupId));
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> GroupJson.description(json, group));
-            }
+            ProtoJson.print(streams.out(), group);
         } else {
-            GroupTables.write(group, streams.out());
+            GroupTables.write(group.value(), streams.out());
         }
         return ExitCode.OK;
     }

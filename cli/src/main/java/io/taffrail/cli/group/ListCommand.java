@@ -2,13 +2,12 @@
 package io.taffrail.cli.group;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import io.taffrail.cli.json.GroupJson;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.GroupSummary;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -39,20 +38,13 @@ final class ListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        List<GroupSummary> groups;
-        try (TaffrailClient client = connection.open()) {
-            groups = TaffrailClient.await(client.admin().listGroups(prefix));
-        }
+        List<Reply<GroupSummary>> groups = connection.ask(admin -> admin.groups().list(prefix));
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                for (GroupSummary group : groups) {
-                    lines.line(json -> GroupJson.summary(json, group));
-                }
-            }
+            ProtoJson.print(streams.out(), groups);
             return ExitCode.OK;
         }
         Table table = new Table("GROUP", "STATE", "MEMBERS");
-        for (GroupSummary group : groups) {
+        for (GroupSummary group : Reply.values(groups)) {
             table.row(group.groupId(), GroupTables.state(group), group.memberCount());
         }
         table.writeTo(streams.out());

@@ -1,76 +1,167 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.json;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.util.JsonFormat;
 import io.taffrail.cli.JsonLines;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
-import java.time.Duration;
+import java.io.OutputStream;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
 
-/** Writer of single fields in protobuf's JSON. */
-final class ProtoJson {
+/** Printer of the messages in {@link Reply}s, with protobuf's {@link JsonFormat}. Thread-safe. */
+public final class ProtoJson {
+    private static final JsonFactory JSON = new JsonFactory();
+    private static final String STATUS = "google.rpc.Status";
+
+    /**
+     * Fields that are no part of a result. Released builds would also refuse a plan with topic ids
+     * in {@code cluster reassign --file}.
+     */
+    private static final Set<String> LEFT_OUT =
+            Set.of(
+                    "taffrail.v1.DescribeGroupResponse.next_page_token",
+                    "taffrail.v1.GroupPosition.grant",
+                    "taffrail.v1.PartitionRef.topic_id");
+
+    /** Messages that released builds print with zeros if they are absent. */
+    private static final Set<String> ALSO_IF_ABSENT =
+            Set.of("taffrail.v1.GroupPosition.position", "taffrail.v1.ReplicaProgress.lag_time");
+
     private ProtoJson() {}
 
-    /** Writer of a message's fields. */
-    interface Message<T> {
-        void write(JsonGenerator json, T value) throws IOException;
+    /** Prints a message as one line. */
+    public static void print(OutputStream out, Reply<?> reply) throws IOException {
+        JsonLines.print(out, json -> fields(json, reply));
     }
 
-    static <T> void message(JsonGenerator json, String name, T value, Message<T> fields)
-            throws IOException {
-        json.writeObjectFieldStart(name);
-        fields.write(json, value);
-        json.writeEndObject();
-    }
-
-    static <T> void messages(JsonGenerator json, String name, List<T> values, Message<T> fields)
-            throws IOException {
-        json.writeArrayFieldStart(name);
-        for (T value : values) {
-            json.writeStartObject();
-            fields.write(json, value);
-            json.writeEndObject();
-        }
-        json.writeEndArray();
-    }
-
-    static void int32s(JsonGenerator json, String name, List<Integer> values) throws IOException {
-        json.writeArrayFieldStart(name);
-        for (int value : values) {
-            json.writeNumber(value);
-        }
-        json.writeEndArray();
-    }
-
-    static void optional(JsonGenerator json, String name, OptionalInt value) throws IOException {
-        if (value.isPresent()) {
-            json.writeNumberField(name, value.getAsInt());
-        }
-    }
-
-    static void optional(JsonGenerator json, String name, OptionalLong value) throws IOException {
-        if (value.isPresent()) {
-            JsonLines.int64(json, name, value.getAsLong());
-        }
-    }
-
-    /** Writes an enum constant under its name in the {@code .proto} file, which has a prefix. */
-    static void constant(JsonGenerator json, String name, String prefix, Enum<?> value)
-            throws IOException {
-        String constant = value.name().equals("UNKNOWN") ? "UNSPECIFIED" : value.name();
-        json.writeStringField(name, prefix + constant);
+    /** Prints each message as one line. */
+    public static <T> void print(OutputStream out, List<Reply<T>> replies) throws IOException {
+        print(out, replies, value -> Optional.empty());
     }
 
     /**
-     * Writes a {@code google.protobuf.Duration}: seconds with three decimal places, or without any
-     * if they are zero.
+     * Prints each message as one line. Its {@code error} has names instead of a {@code
+     * google.rpc.Status}, which has only a number as its code.
      */
-    static void duration(JsonGenerator json, String name, Duration value) throws IOException {
-        long ms = value.toMillis();
-        json.writeStringField(
-                name,
-                ms % 1000 == 0 ? ms / 1000 + "s" : "%d.%03ds".formatted(ms / 1000, ms % 1000));
+    public static <T> void print(
+            OutputStream out,
+            Collection<Reply<T>> replies,
+            Function<T, Optional<TaffrailException>> error)
+            throws IOException {
+        try (JsonLines lines = new JsonLines(out)) {
+            for (Reply<T> reply : replies) {
+                lines.line(
+                        json -> {
+                            fields(json, reply);
+                            error(json, error.apply(reply.value()));
+                        });
+            }
+        }
+    }
+
+    /** Writes the fields of a message into the object that is open. */
+    public static void fields(JsonGenerator json, Reply<?> reply) throws IOException {
+        write(json, reply.message());
+    }
+
+    /** Writes the fields of the message in the field with this name in the .proto file. */
+    public static void fieldsOf(JsonGenerator json, Reply<?> reply, String name)
+            throws IOException {
+        write(json, (Message) reply.message().getField(field(reply, name)));
+    }
+
+    /** Writes the fields of one message in a repeated field. */
+    public static void fieldsOf(JsonGenerator json, Reply<?> reply, String name, int index)
+            throws IOException {
+        write(json, (Message) reply.message().getRepeatedField(field(reply, name), index));
+    }
+
+    private static FieldDescriptor field(Reply<?> reply, String name) {
+        return reply.message().getDescriptorForType().findFieldByName(name);
+    }
+
+    /**
+     * Copies the text of {@link JsonFormat} token by token, for the escapes of {@link JsonLines}.
+     * Its own would let some control characters reach the terminal.
+     */
+    private static void write(JsonGenerator json, Message message) throws IOException {
+        Set<FieldDescriptor> alsoIfZero = new HashSet<>();
+        Message shown = shown(message, alsoIfZero);
+        JsonFormat.Printer printer = JsonFormat.printer().omittingInsignificantWhitespace();
+        if (!alsoIfZero.isEmpty()) {
+            printer = printer.includingDefaultValueFields(alsoIfZero);
+        }
+        try (JsonParser text = JSON.createParser(printer.print(shown))) {
+            text.nextToken();
+            while (text.nextToken() == JsonToken.FIELD_NAME) {
+                json.copyCurrentStructure(text);
+            }
+        }
+    }
+
+    /**
+     * Returns the message without errors and {@link #LEFT_OUT} fields. Constants of a later version
+     * become {@code …_UNSPECIFIED}, because they would be printed as numbers.
+     *
+     * @param alsoIfZero receives the remaining fields that have no presence
+     */
+    private static Message shown(Message message, Set<FieldDescriptor> alsoIfZero) {
+        Message.Builder shown = message.newBuilderForType();
+        for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
+            boolean absent = field.hasPresence() && !message.hasField(field);
+            if (isLeftOut(field) || (absent && !ALSO_IF_ABSENT.contains(field.getFullName()))) {
+                continue;
+            }
+            if (!field.hasPresence()) {
+                alsoIfZero.add(field);
+            }
+            Object value = message.getField(field);
+            shown.setField(
+                    field,
+                    value instanceof List<?> values
+                            ? values.stream().map(each -> shownValue(each, alsoIfZero)).toList()
+                            : shownValue(value, alsoIfZero));
+        }
+        return shown.build();
+    }
+
+    private static Object shownValue(Object value, Set<FieldDescriptor> alsoIfZero) {
+        if (value instanceof EnumValueDescriptor constant
+                && constant.getType().findValueByNumber(constant.getNumber()) == null) {
+            return constant.getType().findValueByNumber(0);
+        }
+        return value instanceof Message inner ? shown(inner, alsoIfZero) : value;
+    }
+
+    private static boolean isLeftOut(FieldDescriptor field) {
+        return LEFT_OUT.contains(field.getFullName())
+                || (field.getJavaType() == FieldDescriptor.JavaType.MESSAGE
+                        && field.getMessageType().getFullName().equals(STATUS));
+    }
+
+    private static void error(JsonGenerator json, Optional<TaffrailException> error)
+            throws IOException {
+        if (error.isPresent()) {
+            json.writeObjectFieldStart("error");
+            json.writeStringField("code", error.get().code());
+            if (error.get().reason().isPresent()) {
+                json.writeStringField("reason", error.get().reason().get().name());
+            }
+            json.writeStringField("message", error.get().getMessage());
+            json.writeEndObject();
+        }
     }
 }

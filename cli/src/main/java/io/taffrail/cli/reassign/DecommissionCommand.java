@@ -4,15 +4,16 @@ package io.taffrail.cli.reassign;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.Interruption;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.ProgressLine;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.json.ReassignmentJson;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.DecommissionStatus;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -63,6 +64,9 @@ public final class DecommissionCommand implements Callable<Integer> {
             description = "Start the decommissioning or show its progress, without waiting.")
     private boolean noWait;
 
+    /** Latest answer of the cluster. */
+    private Reply<DecommissionStatus> latest;
+
     public DecommissionCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -78,15 +82,19 @@ public final class DecommissionCommand implements Callable<Integer> {
                 Interruption interruption = Interruption.listen(() -> {})) {
             DecommissionProgress progress = new DecommissionProgress();
             if (cancel) {
-                progress.update(TaffrailClient.await(client.admin().cancelDecommission(brokerId)));
-                show(progress, "broker " + brokerId + " is no longer being decommissioned");
+                latest =
+                        TaffrailClient.await(
+                                RemoteAdmin.of(client.admin())
+                                        .departures()
+                                        .cancelDecommission(brokerId));
+                show("broker " + brokerId + " is no longer being decommissioned");
                 return ExitCode.OK;
             }
             look(client.admin(), progress, throttle.bytesPerSecond());
             if (!noWait) {
                 await(client.admin(), progress, interruption);
             }
-            show(progress, progress.sentence(brokerId, isController(client.admin(), progress)));
+            show(progress.sentence(brokerId, isController(client.admin(), progress)));
             return progress.isStuck() ? ExitCode.SOFTWARE : ExitCode.OK;
         }
     }
@@ -104,7 +112,10 @@ public final class DecommissionCommand implements Callable<Integer> {
     }
 
     private void look(Admin admin, DecommissionProgress progress, OptionalLong bytesPerSecond) {
-        progress.update(TaffrailClient.await(admin.decommissionBroker(brokerId, bytesPerSecond)));
+        latest =
+                TaffrailClient.await(
+                        RemoteAdmin.of(admin).departures().decommission(brokerId, bytesPerSecond));
+        progress.update(latest.value());
     }
 
     private void await(Admin admin, DecommissionProgress progress, Interruption interruption)
@@ -121,12 +132,9 @@ public final class DecommissionCommand implements Callable<Integer> {
         }
     }
 
-    private void show(DecommissionProgress progress, String sentence) throws IOException {
-        DecommissionStatus status = progress.status();
+    private void show(String sentence) throws IOException {
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> ReassignmentJson.decommission(json, status));
-            }
+            ProtoJson.print(streams.out(), latest);
         }
         streams.err().println(sentence);
     }

@@ -3,11 +3,10 @@ package io.taffrail.cli.reassign;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import io.taffrail.cli.json.ReassignmentJson;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
@@ -16,6 +15,8 @@ import io.taffrail.client.admin.Election;
 import io.taffrail.client.admin.ElectionResult;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.ReplicaDescription;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -69,7 +70,7 @@ public final class ElectCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         requireSense();
-        List<ElectionResult> results = new ArrayList<>();
+        List<Reply<ElectionResult>> results = new ArrayList<>();
         try (TaffrailClient client = connection.open()) {
             if (partitions.topic().isPresent()) {
                 results.addAll(ofNamed(client.admin()));
@@ -83,7 +84,7 @@ public final class ElectCommand implements Callable<Integer> {
             throw e;
         }
         show(results);
-        return results.stream().allMatch(result -> result.error().isEmpty())
+        return Reply.values(results).stream().allMatch(result -> result.error().isEmpty())
                 ? ExitCode.OK
                 : ExitCode.SOFTWARE;
     }
@@ -99,15 +100,17 @@ public final class ElectCommand implements Callable<Integer> {
         throw new ParameterException(spec.commandLine(), message);
     }
 
-    private List<ElectionResult> ofNamed(Admin admin) {
+    private List<Reply<ElectionResult>> ofNamed(Admin admin) {
         Election election =
                 new Election(
                         unclean ? Election.Type.UNCLEAN : Election.Type.CLEAN,
                         unclean ? undecided(admin) : partitions.expand(admin),
                         leaderId == null ? OptionalInt.empty() : OptionalInt.of(leaderId));
-        return election.partitions().isEmpty()
-                ? List.of()
-                : TaffrailClient.await(admin.electLeaders(election));
+        return election.partitions().isEmpty() ? List.of() : elect(admin, election);
+    }
+
+    private static List<Reply<ElectionResult>> elect(Admin admin, Election election) {
+        return TaffrailClient.await(RemoteAdmin.of(admin).reassignments().elect(election));
     }
 
     /**
@@ -136,21 +139,18 @@ public final class ElectCommand implements Callable<Integer> {
      * @param results receives the results of each call, so that they can be shown if a later one
      *     fails
      */
-    private static void electAll(Admin admin, List<ElectionResult> results) {
-        List<ElectionResult> some;
+    private static void electAll(Admin admin, List<Reply<ElectionResult>> results) {
+        List<Reply<ElectionResult>> some;
         do {
-            some = TaffrailClient.await(admin.electLeaders(Election.ofPreferred(List.of())));
+            some = elect(admin, Election.ofPreferred(List.of()));
             results.addAll(some);
-        } while (some.stream().anyMatch(ElectionResult::changed));
+        } while (Reply.values(some).stream().anyMatch(ElectionResult::changed));
     }
 
-    private void show(List<ElectionResult> results) throws IOException {
+    private void show(List<Reply<ElectionResult>> replies) throws IOException {
+        List<ElectionResult> results = Reply.values(replies);
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                for (ElectionResult result : results) {
-                    lines.line(json -> ReassignmentJson.election(json, result));
-                }
-            }
+            ProtoJson.print(streams.out(), replies, ElectionResult::error);
         } else if (!results.isEmpty()) {
             table(results).writeTo(streams.out());
         }

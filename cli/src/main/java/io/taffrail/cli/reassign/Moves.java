@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.reassign;
 
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import io.taffrail.cli.json.ReassignmentJson;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
@@ -12,6 +11,9 @@ import io.taffrail.client.admin.PartitionReassignment;
 import io.taffrail.client.admin.ReassignmentPlan;
 import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
+import io.taffrail.client.control.ReassignmentCalls;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,12 +26,12 @@ final class Moves {
     /** Largest number of reassignments in one request. */
     private static final int AT_ONCE = 10_000;
 
-    private final Admin admin;
+    private final ReassignmentCalls calls;
     private final Streams streams;
     private final boolean asJson;
 
     Moves(Admin admin, Streams streams, boolean asJson) {
-        this.admin = admin;
+        this.calls = RemoteAdmin.of(admin).reassignments();
         this.streams = streams;
         this.asJson = asJson;
     }
@@ -45,28 +47,23 @@ final class Moves {
             streams.err().println("there are no reassignments to start or cancel");
             return true;
         }
-        Map<PartitionRef, ReassignmentResult> results = new LinkedHashMap<>();
+        Map<PartitionRef, Reply<ReassignmentResult>> results = new LinkedHashMap<>();
         for (int from = 0; from == 0 || from < wanted.size(); from += AT_ONCE) {
             List<PartitionReassignment> some =
                     wanted.subList(from, Math.min(wanted.size(), from + AT_ONCE));
-            results.putAll(TaffrailClient.await(admin.reassignPartitions(some, throttle, dryRun)));
+            results.putAll(TaffrailClient.await(calls.reassign(some, throttle, dryRun)));
         }
-        return show(results, dryRun);
+        return show(List.copyOf(results.values()), dryRun);
     }
 
-    private boolean show(Map<PartitionRef, ReassignmentResult> results, boolean dryRun)
+    private boolean show(List<Reply<ReassignmentResult>> results, boolean dryRun)
             throws IOException {
         if (asJson) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                for (Map.Entry<PartitionRef, ReassignmentResult> each : results.entrySet()) {
-                    lines.line(
-                            json -> ReassignmentJson.result(json, each.getKey(), each.getValue()));
-                }
-            }
+            ProtoJson.print(streams.out(), results, ReassignmentResult::error);
         }
         long refused = 0;
         long moving = 0;
-        for (ReassignmentResult result : results.values()) {
+        for (ReassignmentResult result : Reply.values(results)) {
             if (result.error().isPresent()) {
                 refused++;
                 streams.err().println(result.error().get().getMessage());
@@ -89,13 +86,9 @@ final class Moves {
     }
 
     /** Shows reassignments that are in progress. */
-    void list(List<ReassignmentStatus> underWay) throws IOException {
+    void list(List<Reply<ReassignmentStatus>> underWay) throws IOException {
         if (asJson) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                for (ReassignmentStatus status : underWay) {
-                    lines.line(json -> ReassignmentJson.status(json, status));
-                }
-            }
+            ProtoJson.print(streams.out(), underWay);
             return;
         }
         if (underWay.isEmpty()) {
@@ -105,7 +98,7 @@ final class Moves {
         Table table =
                 new Table(
                         "PARTITION", "REPLICAS", "ADDS", "REMOVES", "COPIED", "TO GO", "THROTTLE");
-        for (ReassignmentStatus status : underWay) {
+        for (ReassignmentStatus status : Reply.values(underWay)) {
             table.row(
                     status.partition(),
                     ids(status.brokerIds()),
@@ -119,11 +112,10 @@ final class Moves {
     }
 
     /** Shows a plan that would balance the cluster. */
-    void show(ReassignmentPlan plan) throws IOException {
+    void show(Reply<ReassignmentPlan> reply) throws IOException {
+        ReassignmentPlan plan = reply.value();
         if (asJson) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> ReassignmentJson.plan(json, plan));
-            }
+            ProtoJson.print(streams.out(), reply);
         } else if (!plan.reassignments().isEmpty()) {
             Table table = new Table("PARTITION", "TO");
             for (PartitionReassignment each : plan.reassignments()) {

@@ -12,6 +12,8 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.PartitionReassignment;
 import io.taffrail.client.admin.ReassignmentPlan;
 import io.taffrail.client.admin.ReassignmentStatus;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -154,16 +156,17 @@ public final class ReassignCommand implements Callable<Integer> {
             return moves.begin(wanted(admin), throttle.bytesPerSecond(), dryRun);
         }
         Set<String> topics = partitions.topic().map(Set::of).orElse(Set.of());
-        ReassignmentPlan plan = TaffrailClient.await(admin.planReassignment(topics));
+        Reply<ReassignmentPlan> plan =
+                TaffrailClient.await(RemoteAdmin.of(admin).reassignments().plan(topics));
         if (dryRun) {
             moves.show(plan);
             return true;
         }
-        if (plan.reassignments().isEmpty()) {
+        if (plan.value().reassignments().isEmpty()) {
             streams.err().println("nothing to move: replicas and leaders are already balanced");
             return true;
         }
-        return moves.begin(plan.reassignments(), throttle.bytesPerSecond(), false);
+        return moves.begin(plan.value().reassignments(), throttle.bytesPerSecond(), false);
     }
 
     private List<PartitionReassignment> wanted(Admin admin) throws IOException {
@@ -174,7 +177,7 @@ public final class ReassignCommand implements Callable<Integer> {
         }
         if (cancel) {
             return underWay(admin).stream()
-                    .map(status -> PartitionReassignment.cancel(status.partition()))
+                    .map(status -> PartitionReassignment.cancel(status.value().partition()))
                     .toList();
         }
         return file == null ? List.of() : ofFile();
@@ -186,9 +189,11 @@ public final class ReassignCommand implements Callable<Integer> {
         }
     }
 
-    private List<ReassignmentStatus> underWay(Admin admin) {
-        return TaffrailClient.await(admin.listReassignments(partitions.topic().orElse(""))).stream()
-                .filter(status -> isMeant(status.partition()))
+    private List<Reply<ReassignmentStatus>> underWay(Admin admin) {
+        return TaffrailClient.await(
+                        RemoteAdmin.of(admin).reassignments().list(partitions.topic().orElse("")))
+                .stream()
+                .filter(status -> isMeant(status.value().partition()))
                 .toList();
     }
 

@@ -87,7 +87,7 @@ final class LiveView {
                 Duration pause = interval;
                 try {
                     long started = System.nanoTime();
-                    Snapshot snapshot = sampler.take();
+                    Snapshot snapshot = sampler.take().snapshot();
                     Duration took = Duration.ofNanos(System.nanoTime() - started);
                     pause = pauseAfter(took, interval);
                     Duration next = pause.plus(took);

@@ -8,11 +8,16 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.QuorumDescription;
+import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicSummary;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -38,9 +43,20 @@ final class Sampler implements AutoCloseable {
         this.client = connection.open();
     }
 
+    /** Snapshot with the answers from which it was read, those about topics by name. */
+    record Sample(
+            Snapshot snapshot,
+            Reply<ClusterDescription> cluster,
+            Map<String, Reply<TopicDescription>> topics) {}
+
+    /** Answer about a topic, with its time from {@link System#nanoTime}. */
+    private record Answer(long nanos, Reply<TopicDescription> topic) {}
+
     /** Asks the cluster for its present state, and waits for the answers. */
-    Snapshot take() {
-        ClusterDescription cluster = TaffrailClient.await(client.admin().describeCluster());
+    Sample take() {
+        Reply<ClusterDescription> reply =
+                TaffrailClient.await(RemoteAdmin.of(client.admin()).cluster().describe());
+        ClusterDescription cluster = reply.value();
         connectThrough(cluster.brokers());
         Admin admin = client.admin();
         Optional<CompletableFuture<QuorumDescription>> quorum =
@@ -48,14 +64,21 @@ final class Sampler implements AutoCloseable {
                         ? Optional.of(admin.describeQuorum())
                         : Optional.empty();
         List<TopicSummary> summaries = TaffrailClient.await(admin.listTopics("", true));
-        List<Snapshot.Topic> topics = new ArrayList<>();
+        List<Answer> found = new ArrayList<>();
         for (int from = 0; from < summaries.size(); from += TOPICS_AT_A_TIME) {
             int to = Math.min(summaries.size(), from + TOPICS_AT_A_TIME);
-            List<CompletableFuture<Snapshot.Topic>> answers =
+            List<CompletableFuture<Answer>> answers =
                     summaries.subList(from, to).stream().map(this::topic).toList();
-            answers.forEach(answer -> existing(answer).ifPresent(topics::add));
+            answers.forEach(answer -> existing(answer).ifPresent(found::add));
         }
-        return new Snapshot(cluster, quorum.flatMap(Sampler::answered), topics);
+        List<Snapshot.Topic> topics = new ArrayList<>();
+        Map<String, Reply<TopicDescription>> replies = new HashMap<>();
+        for (Answer answer : found) {
+            topics.add(new Snapshot.Topic(answer.nanos, answer.topic.value()));
+            replies.put(answer.topic.value().topic(), answer.topic);
+        }
+        return new Sample(
+                new Snapshot(cluster, quorum.flatMap(Sampler::answered), topics), reply, replies);
     }
 
     /**
@@ -83,14 +106,15 @@ final class Sampler implements AutoCloseable {
         }
     }
 
-    private CompletableFuture<Snapshot.Topic> topic(TopicSummary summary) {
-        return client.admin()
+    private CompletableFuture<Answer> topic(TopicSummary summary) {
+        return RemoteAdmin.of(client.admin())
+                .topics()
                 .describeTopic(summary.topic(), true)
-                .thenApply(description -> new Snapshot.Topic(System.nanoTime(), description));
+                .thenApply(description -> new Answer(System.nanoTime(), description));
     }
 
     /** Waits for the topic. Returns empty if it was deleted after the topics were listed. */
-    private static Optional<Snapshot.Topic> existing(CompletableFuture<Snapshot.Topic> answer) {
+    private static Optional<Answer> existing(CompletableFuture<Answer> answer) {
         try {
             return Optional.of(TaffrailClient.await(answer));
         } catch (TaffrailException e) {

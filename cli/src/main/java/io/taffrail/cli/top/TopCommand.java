@@ -101,19 +101,20 @@ public final class TopCommand implements Callable<Integer> {
                     new LiveView(live, sampler, interval, choice).run();
                 }
             } else {
-                Snapshot before = sampler.take();
+                Snapshot before = sampler.take().snapshot();
                 Thread.sleep(interval.toMillis()); // a rate needs two snapshots
-                print(TopView.of(Optional.of(before), sampler.take()), choice);
+                print(before, sampler.take(), choice);
             }
         }
         return ExitCode.OK;
     }
 
-    private void print(TopView view, Choice choice) throws IOException {
+    private void print(Snapshot before, Sampler.Sample now, Choice choice) throws IOException {
+        TopView view = TopView.of(Optional.of(before), now.snapshot());
         if (output == OutputFormat.JSON) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> TopJson.write(json, view, choice.rows(view.partitions())));
-            }
+            JsonLines.print(
+                    streams.out(),
+                    json -> TopJson.write(json, now, view, choice.rows(view.partitions())));
             return;
         }
         String text =

@@ -2,8 +2,7 @@
 package io.taffrail.cli.top;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.taffrail.cli.json.ClusterJson;
-import io.taffrail.cli.json.TopicJson;
+import io.taffrail.cli.json.ProtoJson;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalDouble;
@@ -12,8 +11,9 @@ import java.util.OptionalDouble;
 final class TopJson {
     private TopJson() {}
 
-    /** Writes the view with these rows, which are partitions. */
-    static void write(JsonGenerator json, TopView view, List<Row> rows) throws IOException {
+    /** Writes the view of a sample with these rows, which are partitions. */
+    static void write(JsonGenerator json, Sampler.Sample sample, TopView view, List<Row> rows)
+            throws IOException {
         json.writeBooleanField("healthy", view.problems().isEmpty());
         json.writeArrayFieldStart("reasons");
         for (String problem : view.problems()) {
@@ -22,7 +22,7 @@ final class TopJson {
         json.writeEndArray();
         rate(json, view.recordsPerSecond());
         json.writeObjectFieldStart("cluster");
-        ClusterJson.description(json, view.cluster());
+        ProtoJson.fields(json, sample.cluster());
         json.writeEndObject();
         json.writeArrayFieldStart("brokers");
         for (TopView.Broker broker : view.brokers()) {
@@ -41,7 +41,11 @@ final class TopJson {
             json.writeStringField("topic", partition.topic());
             rate(json, partition.recordsPerSecond());
             json.writeObjectFieldStart("partition");
-            TopicJson.partition(json, partition.state());
+            ProtoJson.fieldsOf(
+                    json,
+                    sample.topics().get(partition.topic()),
+                    "partitions",
+                    partition.state().partition());
             json.writeEndObject();
             json.writeEndObject();
         }

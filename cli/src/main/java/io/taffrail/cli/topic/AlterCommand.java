@@ -2,17 +2,18 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
-import io.taffrail.cli.json.TopicJson;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.cli.reassign.ReplicationFactorChange;
 import io.taffrail.cli.reassign.ThrottleOption;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.PartitionDescription;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -95,14 +96,14 @@ final class AlterCommand implements Callable<Integer> {
         requireSense();
         Map<String, String> configs = plainConfigs();
         try (TaffrailClient client = connection.open()) {
-            Admin admin = client.admin();
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
             var replicas = new ReplicationFactorChange(admin, streams, name);
             boolean replicasFirst = replicationFactor != null && isMoreThanNow(admin);
             if (replicasFirst) {
                 replicas.begin(replicationFactor, throttle.bytesPerSecond());
             }
             if (!configs.isEmpty() || !unset.isEmpty()) {
-                show(TaffrailClient.await(admin.alterTopicConfig(name, configs, unset)));
+                show(TaffrailClient.await(admin.topics().alterTopicConfig(name, configs, unset)));
             }
             if (partitions != null) {
                 addPartitions(admin);
@@ -175,15 +176,11 @@ final class AlterCommand implements Callable<Integer> {
                                         + (partitions - 1));
     }
 
-    private void show(List<ConfigEntry> configs) throws IOException {
-        if (!output.json()) {
-            TopicTables.configs(configs).writeTo(streams.out());
-            return;
-        }
-        try (JsonLines lines = new JsonLines(streams.out())) {
-            for (ConfigEntry config : configs) {
-                lines.line(json -> TopicJson.config(json, config));
-            }
+    private void show(List<Reply<ConfigEntry>> configs) throws IOException {
+        if (output.json()) {
+            ProtoJson.print(streams.out(), configs);
+        } else {
+            TopicTables.configs(Reply.values(configs)).writeTo(streams.out());
         }
     }
 }

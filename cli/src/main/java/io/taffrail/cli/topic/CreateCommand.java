@@ -2,15 +2,14 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
-import io.taffrail.cli.json.TopicJson;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.LogError;
 import java.io.IOException;
 import java.util.Map;
@@ -76,8 +75,8 @@ final class CreateCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         NewTopic topic = newTopic();
-        try (TaffrailClient client = connection.open()) {
-            show(TaffrailClient.await(client.admin().createTopic(topic)));
+        try {
+            show(connection.ask(admin -> admin.topics().createTopic(topic)));
         } catch (TaffrailException e) {
             if (!ifNotExists || !e.is(LogError.TOPIC_EXISTS)) {
                 throw e;
@@ -116,13 +115,12 @@ final class CreateCommand implements Callable<Integer> {
         return value;
     }
 
-    private void show(TopicDescription topic) throws IOException {
+    private void show(Reply<TopicDescription> created) throws IOException {
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> TopicJson.description(json, topic));
-            }
+            ProtoJson.print(streams.out(), created);
             return;
         }
+        TopicDescription topic = created.value();
         streams.err()
                 .println(
                         String.format(

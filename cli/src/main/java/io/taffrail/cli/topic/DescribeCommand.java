@@ -2,12 +2,11 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.json.TopicJson;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -41,16 +40,12 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        TopicDescription topic;
-        try (TaffrailClient client = connection.open()) {
-            topic = TaffrailClient.await(client.admin().describeTopic(name, true));
-        }
+        Reply<TopicDescription> topic =
+                connection.ask(admin -> admin.topics().describeTopic(name, true));
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                lines.line(json -> TopicJson.description(json, topic));
-            }
+            ProtoJson.print(streams.out(), topic);
         } else {
-            TopicTables.write(topic, streams.out());
+            TopicTables.write(topic.value(), streams.out());
         }
         return ExitCode.OK;
     }

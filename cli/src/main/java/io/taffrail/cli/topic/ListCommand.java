@@ -2,13 +2,12 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
-import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import io.taffrail.cli.json.TopicJson;
-import io.taffrail.client.TaffrailClient;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.TopicSummary;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -44,23 +43,17 @@ final class ListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        try (TaffrailClient client = connection.open()) {
-            show(TaffrailClient.await(client.admin().listTopics(prefix, internal)));
-        }
+        show(connection.ask(admin -> admin.topics().listTopics(prefix, internal)));
         return ExitCode.OK;
     }
 
-    private void show(List<TopicSummary> topics) throws IOException {
+    private void show(List<Reply<TopicSummary>> topics) throws IOException {
         if (output.json()) {
-            try (JsonLines lines = new JsonLines(streams.out())) {
-                for (TopicSummary topic : topics) {
-                    lines.line(json -> TopicJson.summary(json, topic));
-                }
-            }
+            ProtoJson.print(streams.out(), topics);
             return;
         }
         Table table = new Table("TOPIC", "PARTITIONS", "REPLICAS", "ID");
-        for (TopicSummary topic : topics) {
+        for (TopicSummary topic : Reply.values(topics)) {
             table.row(
                     topic.topic(),
                     topic.partitionCount(),

@@ -2,6 +2,8 @@
 package io.taffrail.architecture;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
@@ -17,6 +19,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;
 import java.util.stream.Stream;
 
@@ -111,6 +114,34 @@ class ArchitectureTest {
                                                             .equals("io.taffrail.broker.node")));
 
     @ArchTest
+    static final ArchRule THE_COMMAND_LINE_USES_THE_CLIENT_AS_APPLICATIONS_DO =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.taffrail.cli..")
+                    .should()
+                    .dependOnClassesThat(
+                            resideInAPackage("io.taffrail.client..")
+                                    .and(
+                                            resideOutsideOfPackages(
+                                                    "io.taffrail.client",
+                                                    "io.taffrail.client.admin",
+                                                    "io.taffrail.client.control")))
+                    .because(
+                            "the one exception is client.control, which has the messages for JSON");
+
+    @ArchTest
+    static final ArchRule THE_COMMAND_LINE_SEES_PROTOBUF_ONLY_TO_PRINT_JSON =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.taffrail.cli..")
+                    .and()
+                    .resideOutsideOfPackage("io.taffrail.cli.json")
+                    .should()
+                    .dependOnClassesThat(
+                            DescribedPredicate.describe(
+                                    "are of protobuf or gRPC", ArchitectureTest::isOfTheWire));
+
+    @ArchTest
     static final ArchRule THE_PARTS_OF_THE_CLIENT_DO_NOT_KNOW_WHAT_CREATES_THEM =
             noClasses()
                     .that()
@@ -142,6 +173,15 @@ class ArchitectureTest {
                                     types ->
                                             types.stream()
                                                     .anyMatch(ArchitectureTest::isOfTheWire)));
+
+    @ArchTest
+    static final ArchRule REPLIES_STAY_OUT_OF_THE_CLIENTS_INTERFACE =
+            noClasses()
+                    .that()
+                    .resideInAnyPackage("io.taffrail.client", "io.taffrail.client.admin")
+                    .should()
+                    .dependOnClassesThat(belongToAnyOf(Reply.class))
+                    .because("they hold messages of protobuf");
 
     private static boolean isOfTheWire(JavaClass type) {
         return Stream.of("io.taffrail.api", "io.grpc", "com.google.protobuf")

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,6 +77,39 @@ class ReleasedJsonIT {
                         Streams.of(InputStream.nullInputStream(), out, err, false),
                         arguments.toArray(String[]::new));
         return new Outcome(exitCode, out.toString(UTF_8));
+    }
+
+    private static String printedFor(String answer, String command) throws IOException {
+        try (FixedAnswers server = FixedAnswers.start()) {
+            server.give(List.of(answer));
+            return runHere(
+                            List.of(
+                                    (command + " -o json --bootstrap " + server.address())
+                                            .split(" ", -1)))
+                    .out();
+        }
+    }
+
+    /** Released builds refuse unknown fields in the file of {@code cluster reassign --file}. */
+    @Test
+    void addsNoFieldToAPlan() throws IOException {
+        String plan =
+                "PlanReassignment reassignments { partition { topic: 't' topic_id: 'id' } target { broker_ids: 1 } }";
+
+        assertThat(printedFor(plan, "cluster reassign --balance --dry-run"))
+                .isEqualTo(
+"""
+{"reassignments":[{"partition":{"topic":"t","partition":0},"target":{"brokerIds":[1]}}],"movedReplicaCount":0}
+""");
+    }
+
+    /** Released builds print these characters as they are. A parser reads the same text. */
+    @Test
+    void escapesTheControlCharactersThatJsonAllows() throws IOException {
+        String groups = "ListGroups groups { group_id: '\\177\\302\\233\\342\\200\\256' }";
+
+        assertThat(printedFor(groups, "group list"))
+                .startsWith("{\"groupId\":\"\\u007F\\u009b\\u202e\",");
     }
 
     @ParameterizedTest

@@ -3,8 +3,8 @@ package io.taffrail.client.control;
 
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.v1.AdminServiceGrpc;
-import io.taffrail.api.v1.AlterAccessResponse;
 import io.taffrail.api.v1.CheckAccessRequest;
+import io.taffrail.api.v1.CheckAccessResponse;
 import io.taffrail.api.v1.DescribeAccessRequest;
 import io.taffrail.api.v1.DescribeAccessResponse;
 import io.taffrail.client.admin.AccessCheck;
@@ -12,35 +12,50 @@ import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.Quota;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Admin calls for access rules and quotas. */
-final class AccessCalls {
+public final class AccessCalls {
     private final Connection connection;
 
     AccessCalls(Connection connection) {
         this.connection = connection;
     }
 
-    CompletableFuture<Boolean> alter(AccessChange change) {
+    public CompletableFuture<Reply<Boolean>> alter(AccessChange change) {
         return UnaryCall.read( // a repetition has no effect
                         connection,
                         AdminServiceGrpc.getAlterAccessMethod(),
                         AccessTranslator.toProto(change),
                         "cannot change rules or quotas")
-                .thenApply(AlterAccessResponse::getChanged);
+                .thenApply(answer -> new Reply<>(answer, answer.getChanged()));
     }
 
     CompletableFuture<AccessPolicy> describe() {
+        return ask().thenApply(AccessCalls::policy);
+    }
+
+    public CompletableFuture<List<Reply<AccessRule>>> rules() {
+        return ask().thenApply(
+                        answer -> Reply.each(answer.getRulesList(), AccessTranslator::toModel));
+    }
+
+    public CompletableFuture<List<Reply<Quota>>> quotas() {
+        return ask().thenApply(
+                        answer -> Reply.each(answer.getQuotasList(), AccessTranslator::toModel));
+    }
+
+    private CompletableFuture<DescribeAccessResponse> ask() {
         return UnaryCall.read(
-                        connection,
-                        AdminServiceGrpc.getDescribeAccessMethod(),
-                        DescribeAccessRequest.getDefaultInstance(),
-                        "cannot list rules and quotas")
-                .thenApply(AccessCalls::policy);
+                connection,
+                AdminServiceGrpc.getDescribeAccessMethod(),
+                DescribeAccessRequest.getDefaultInstance(),
+                "cannot list rules and quotas");
     }
 
     private static AccessPolicy policy(DescribeAccessResponse answer) {
@@ -51,7 +66,7 @@ final class AccessCalls {
                         answer.getQuotasList().stream().map(AccessTranslator::toModel).toList()));
     }
 
-    CompletableFuture<AccessCheck> check(String principal, Permission permission) {
+    public CompletableFuture<Reply<AccessCheck>> check(String principal, Permission permission) {
         CheckAccessRequest request =
                 CheckAccessRequest.newBuilder()
                         .setPrincipal(principal)
@@ -64,14 +79,15 @@ final class AccessCalls {
                         AdminServiceGrpc.getCheckAccessMethod(),
                         request,
                         "cannot check the permission")
-                .thenApply(
-                        answer ->
-                                new AccessCheck(
-                                        answer.getAllowed(),
-                                        answer.hasRule()
-                                                ? Optional.of(
-                                                        AccessTranslator.toModel(answer.getRule()))
-                                                : Optional.empty(),
-                                        answer.getEnforced()));
+                .thenApply(answer -> Reply.of(answer, AccessCalls::checked));
+    }
+
+    private static AccessCheck checked(CheckAccessResponse answer) {
+        return new AccessCheck(
+                answer.getAllowed(),
+                answer.hasRule()
+                        ? Optional.of(AccessTranslator.toModel(answer.getRule()))
+                        : Optional.empty(),
+                answer.getEnforced());
     }
 }

@@ -173,22 +173,17 @@ final class ClusterValues {
                         : Optional.empty());
     }
 
-    /** Returns the event, or empty if only a later version knows its kind. */
-    static Optional<ClusterEvent> event(io.taffrail.api.v1.ClusterEvent event) {
+    static ClusterEvent event(io.taffrail.api.v1.ClusterEvent event) {
         return switch (event.getEventCase()) {
-            case BROKER -> Optional.of(new ClusterEvent.BrokerChanged(summary(event.getBroker())));
-            case REMOVED_BROKER_ID ->
-                    Optional.of(new ClusterEvent.BrokerRemoved(event.getRemovedBrokerId()));
-            case TOPIC ->
-                    Optional.of(
-                            new ClusterEvent.TopicChanged(TopicValues.summary(event.getTopic())));
+            case BROKER -> new ClusterEvent.BrokerChanged(summary(event.getBroker()));
+            case REMOVED_BROKER_ID -> new ClusterEvent.BrokerRemoved(event.getRemovedBrokerId());
+            case TOPIC -> new ClusterEvent.TopicChanged(TopicValues.summary(event.getTopic()));
             case DELETED_TOPIC ->
-                    Optional.of(
-                            new ClusterEvent.TopicDeleted(
-                                    TopicValues.summary(event.getDeletedTopic())));
-            case PARTITION -> Optional.of(partition(event.getPartition()));
-            case CONTROLLER -> Optional.of(controller(event.getController()));
-            case EVENT_NOT_SET -> Optional.empty();
+                    new ClusterEvent.TopicDeleted(TopicValues.summary(event.getDeletedTopic()));
+            case PARTITION -> partition(event.getPartition());
+            case CONTROLLER -> controller(event.getController());
+            case EVENT_NOT_SET ->
+                    throw new IllegalArgumentException("expected a known kind of event");
         };
     }
 

@@ -20,14 +20,14 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /** Admin calls about the controllers' Raft group and the cluster's feature level. */
-final class ControllerCalls {
+public final class ControllerCalls {
     private final Connection connection;
 
     ControllerCalls(Connection connection) {
         this.connection = connection;
     }
 
-    CompletableFuture<List<QuorumPeer>> add(NewController controller) {
+    public CompletableFuture<List<Reply<QuorumPeer>>> add(NewController controller) {
         AddControllerRequest.Builder request =
                 AddControllerRequest.newBuilder()
                         .setNodeId(controller.controller().nodeId())
@@ -44,7 +44,7 @@ final class ControllerCalls {
                 .thenApply(ControllerCalls::peers);
     }
 
-    CompletableFuture<List<QuorumPeer>> remove(ControllerRef controller) {
+    public CompletableFuture<List<Reply<QuorumPeer>>> remove(ControllerRef controller) {
         return UnaryCall.write(
                         connection,
                         AdminServiceGrpc.getRemoveControllerMethod(),
@@ -56,7 +56,7 @@ final class ControllerCalls {
                 .thenApply(ControllerCalls::peers);
     }
 
-    CompletableFuture<ActiveController> transferLeadership(OptionalInt nodeId) {
+    public CompletableFuture<Reply<ActiveController>> transferLeadership(OptionalInt nodeId) {
         TransferControllerLeadershipRequest.Builder request =
                 TransferControllerLeadershipRequest.newBuilder();
         nodeId.ifPresent(request::setNodeId);
@@ -65,10 +65,15 @@ final class ControllerCalls {
                         AdminServiceGrpc.getTransferControllerLeadershipMethod(),
                         request.build(),
                         "cannot transfer the controllers' leadership")
-                .thenApply(answer -> new ActiveController(answer.getLeaderId(), answer.getTerm()));
+                .thenApply(
+                        answer ->
+                                new Reply<>(
+                                        answer,
+                                        new ActiveController(
+                                                answer.getLeaderId(), answer.getTerm())));
     }
 
-    CompletableFuture<FinalizedLevel> finalizeFeatureLevel(boolean validateOnly) {
+    public CompletableFuture<Reply<FinalizedLevel>> finalizeFeatureLevel(boolean validateOnly) {
         return UnaryCall.read( // a repetition has no effect
                         connection,
                         AdminServiceGrpc.getFinalizeFeatureLevelMethod(),
@@ -77,7 +82,11 @@ final class ControllerCalls {
                                 .build(),
                         "cannot raise the feature level")
                 .thenApply(
-                        answer -> new FinalizedLevel(answer.getFeatureLevel(), answer.getRaised()));
+                        answer ->
+                                new Reply<>(
+                                        answer,
+                                        new FinalizedLevel(
+                                                answer.getFeatureLevel(), answer.getRaised())));
     }
 
     private static io.taffrail.api.v1.ControllerRef message(ControllerRef controller) {
@@ -87,7 +96,7 @@ final class ControllerCalls {
                 .build();
     }
 
-    private static List<QuorumPeer> peers(List<io.taffrail.api.v1.QuorumPeer> peers) {
-        return peers.stream().map(ClusterValues::peer).toList();
+    private static List<Reply<QuorumPeer>> peers(List<io.taffrail.api.v1.QuorumPeer> peers) {
+        return Reply.each(peers, ClusterValues::peer);
     }
 }

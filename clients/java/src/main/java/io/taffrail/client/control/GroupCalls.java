@@ -29,7 +29,6 @@ import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.UnaryCall;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -38,34 +37,27 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Admin calls about consumer groups. */
-final class GroupCalls {
+public final class GroupCalls {
     private final Connection connection;
 
     GroupCalls(Connection connection) {
         this.connection = connection;
     }
 
-    CompletableFuture<List<GroupSummary>> list(String prefix) {
-        return list(
-                ListGroupsRequest.newBuilder().setGroupIdPrefix(prefix).build(), new ArrayList<>());
-    }
-
-    private CompletableFuture<List<GroupSummary>> list(
-            ListGroupsRequest page, List<GroupSummary> all) {
-        return UnaryCall.read(
-                        connection,
-                        GroupServiceGrpc.getListGroupsMethod(),
-                        page,
-                        "cannot list consumer groups")
-                .thenCompose(answer -> next(page, answer, all));
-    }
-
-    private CompletableFuture<List<GroupSummary>> next(
-            ListGroupsRequest page, ListGroupsResponse answer, List<GroupSummary> all) {
-        answer.getGroupsList().forEach(group -> all.add(summary(group)));
-        return answer.getNextPageToken().isEmpty()
-                ? CompletableFuture.completedFuture(all)
-                : list(page.toBuilder().setPageToken(answer.getNextPageToken()).build(), all);
+    public CompletableFuture<List<Reply<GroupSummary>>> list(String prefix) {
+        return Pages.all(
+                        token ->
+                                UnaryCall.read(
+                                        connection,
+                                        GroupServiceGrpc.getListGroupsMethod(),
+                                        ListGroupsRequest.newBuilder()
+                                                .setGroupIdPrefix(prefix)
+                                                .setPageToken(token)
+                                                .build(),
+                                        "cannot list consumer groups"),
+                        ListGroupsResponse::getNextPageToken)
+                .thenApply(pages -> Pages.join(pages, ListGroupsResponse::getGroupsList))
+                .thenApply(groups -> Reply.each(groups, GroupCalls::summary));
     }
 
     private static GroupSummary summary(io.taffrail.api.v1.GroupSummary group) {
@@ -83,53 +75,41 @@ final class GroupCalls {
         return new GroupSummary(group.getGroupId(), kind, state, group.getMemberCount());
     }
 
-    CompletableFuture<GroupDescription> describe(String groupId) {
-        return describe(
-                DescribeGroupRequest.newBuilder().setGroupId(groupId).build(),
-                new ArrayList<>(),
-                new ArrayList<>(),
-                new ArrayList<>());
+    public CompletableFuture<Reply<GroupDescription>> describe(String groupId) {
+        return Pages.all(
+                        token ->
+                                UnaryCall.read(
+                                        connection,
+                                        GroupServiceGrpc.getDescribeGroupMethod(),
+                                        DescribeGroupRequest.newBuilder()
+                                                .setGroupId(groupId)
+                                                .setPageToken(token)
+                                                .build(),
+                                        "cannot describe consumer group '" + groupId + "'"),
+                        DescribeGroupResponse::getNextPageToken)
+                .thenApply(pages -> Reply.of(merged(pages), GroupCalls::description));
     }
 
-    private CompletableFuture<GroupDescription> describe(
-            DescribeGroupRequest page,
-            List<GroupMember> members,
-            List<GroupProgress> partitions,
-            List<String> missingTopics) {
-        return UnaryCall.read(
-                        connection,
-                        GroupServiceGrpc.getDescribeGroupMethod(),
-                        page,
-                        "cannot describe consumer group '" + page.getGroupId() + "'")
-                .thenCompose(answer -> next(page, answer, members, partitions, missingTopics));
+    private static DescribeGroupResponse merged(List<DescribeGroupResponse> pages) {
+        DescribeGroupResponse.Builder all = DescribeGroupResponse.newBuilder();
+        pages.forEach(page -> all.clearGroup().clearNextPageToken().mergeFrom(page));
+        return all.build();
     }
 
-    private CompletableFuture<GroupDescription> next(
-            DescribeGroupRequest page,
-            DescribeGroupResponse answer,
-            List<GroupMember> members,
-            List<GroupProgress> partitions,
-            List<String> missingTopics) {
-        missingTopics.addAll(answer.getMissingTopicsList());
-        answer.getMembersList()
-                .forEach(
-                        member ->
-                                members.add(
-                                        new GroupMember(
-                                                member.getMemberId(),
-                                                member.getClientId(),
-                                                member.getAddress(),
-                                                member.getConnected())));
-        answer.getPartitionsList().forEach(partition -> partitions.add(progress(partition)));
-        return answer.getNextPageToken().isEmpty()
-                ? CompletableFuture.completedFuture(
-                        new GroupDescription(
-                                summary(answer.getGroup()), members, partitions, missingTopics))
-                : describe(
-                        page.toBuilder().setPageToken(answer.getNextPageToken()).build(),
-                        members,
-                        partitions,
-                        missingTopics);
+    private static GroupDescription description(DescribeGroupResponse group) {
+        return new GroupDescription(
+                summary(group.getGroup()),
+                group.getMembersList().stream().map(GroupCalls::member).toList(),
+                group.getPartitionsList().stream().map(GroupCalls::progress).toList(),
+                group.getMissingTopicsList());
+    }
+
+    private static GroupMember member(io.taffrail.api.v1.GroupMember member) {
+        return new GroupMember(
+                member.getMemberId(),
+                member.getClientId(),
+                member.getAddress(),
+                member.getConnected());
     }
 
     private static GroupProgress progress(GroupPartition partition) {
@@ -163,7 +143,7 @@ final class GroupCalls {
         return PartitionRef.of(position.getTopic(), position.getPartition());
     }
 
-    CompletableFuture<List<ResetPosition>> reset(GroupReset reset) {
+    public CompletableFuture<List<Reply<ResetPosition>>> reset(GroupReset reset) {
         ResetGroupOffsetsRequest.Builder request =
                 ResetGroupOffsetsRequest.newBuilder()
                         .setGroupId(reset.groupId())
@@ -177,7 +157,7 @@ final class GroupCalls {
                         GroupServiceGrpc.getResetGroupOffsetsMethod(),
                         request.build(),
                         "cannot reset consumer group '" + reset.groupId() + "'")
-                .thenApply(answer -> answer.getResultsList().stream().map(this::result).toList());
+                .thenApply(answer -> Reply.each(answer.getResultsList(), this::result));
     }
 
     private static StartPosition start(StartFrom from) {

@@ -5,7 +5,6 @@ import io.grpc.Status;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CancelReassignment;
 import io.taffrail.api.v1.ElectLeadersRequest;
-import io.taffrail.api.v1.ElectLeadersResponse;
 import io.taffrail.api.v1.ElectLeadersResult;
 import io.taffrail.api.v1.ElectionType;
 import io.taffrail.api.v1.ListReassignmentsRequest;
@@ -26,7 +25,6 @@ import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.UnaryCall;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,14 +38,14 @@ import java.util.concurrent.CompletableFuture;
  * Admin calls that change the replicas and the leaders of partitions. They can be repeated without
  * harm.
  */
-final class ReassignmentCalls {
+public final class ReassignmentCalls {
     private final Connection connection;
 
     ReassignmentCalls(Connection connection) {
         this.connection = connection;
     }
 
-    CompletableFuture<Map<PartitionRef, ReassignmentResult>> reassign(
+    public CompletableFuture<Map<PartitionRef, Reply<ReassignmentResult>>> reassign(
             List<PartitionReassignment> wanted, OptionalLong throttle, boolean validateOnly) {
         ReassignPartitionsRequest.Builder request =
                 ReassignPartitionsRequest.newBuilder().setValidateOnly(validateOnly);
@@ -76,12 +74,13 @@ final class ReassignmentCalls {
         return message.build();
     }
 
-    private Map<PartitionRef, ReassignmentResult> results(
+    private Map<PartitionRef, Reply<ReassignmentResult>> results(
             List<PartitionReassignment> asked, ReassignPartitionsResponse answer) {
-        Map<PartitionRef, ReassignmentResult> results = new LinkedHashMap<>();
+        Map<PartitionRef, Reply<ReassignmentResult>> results = new LinkedHashMap<>();
         for (int n = 0; n < Math.min(asked.size(), answer.getResultsCount()); n++) {
             PartitionRef partition = asked.get(n).partition();
-            results.put(partition, result(partition, answer.getResults(n)));
+            results.put(
+                    partition, Reply.of(answer.getResults(n), result -> result(partition, result)));
         }
         return results;
     }
@@ -101,13 +100,13 @@ final class ReassignmentCalls {
         return Failure.of(error, connection.door()).toException(what);
     }
 
-    CompletableFuture<ReassignmentPlan> plan(Set<String> topics) {
+    public CompletableFuture<Reply<ReassignmentPlan>> plan(Set<String> topics) {
         return UnaryCall.read(
                         connection,
                         AdminServiceGrpc.getPlanReassignmentMethod(),
                         PlanReassignmentRequest.newBuilder().addAllTopics(topics).build(),
                         "cannot plan reassignments")
-                .thenApply(ReassignmentCalls::plan);
+                .thenApply(answer -> new Reply<>(answer, plan(answer)));
     }
 
     CompletableFuture<ReassignmentPlan> planFactor(String topic, int replicationFactor) {
@@ -150,34 +149,24 @@ final class ReassignmentCalls {
                 proposal.getTarget().getBrokerIdsList());
     }
 
-    CompletableFuture<List<ReassignmentStatus>> list(String topic) {
-        return list(
-                ListReassignmentsRequest.newBuilder().setTopic(topic).build(), new ArrayList<>());
+    public CompletableFuture<List<Reply<ReassignmentStatus>>> list(String topic) {
+        return Pages.all(
+                        token ->
+                                UnaryCall.read(
+                                        connection,
+                                        AdminServiceGrpc.getListReassignmentsMethod(),
+                                        ListReassignmentsRequest.newBuilder()
+                                                .setTopic(topic)
+                                                .setPageToken(token)
+                                                .build(),
+                                        "cannot list reassignments"),
+                        ListReassignmentsResponse::getNextPageToken)
+                .thenApply(
+                        pages -> Pages.join(pages, ListReassignmentsResponse::getReassignmentsList))
+                .thenApply(all -> Reply.each(all, PartitionValues::status));
     }
 
-    private CompletableFuture<List<ReassignmentStatus>> list(
-            ListReassignmentsRequest page, List<ReassignmentStatus> before) {
-        return UnaryCall.read(
-                        connection,
-                        AdminServiceGrpc.getListReassignmentsMethod(),
-                        page,
-                        "cannot list reassignments")
-                .thenCompose(answer -> next(page, answer, before));
-    }
-
-    private CompletableFuture<List<ReassignmentStatus>> next(
-            ListReassignmentsRequest page,
-            ListReassignmentsResponse answer,
-            List<ReassignmentStatus> before) {
-        List<ReassignmentStatus> all = new ArrayList<>(before);
-        answer.getReassignmentsList().forEach(status -> all.add(PartitionValues.status(status)));
-        if (answer.getNextPageToken().isEmpty()) {
-            return CompletableFuture.completedFuture(all);
-        }
-        return list(page.toBuilder().setPageToken(answer.getNextPageToken()).build(), all);
-    }
-
-    CompletableFuture<List<ElectionResult>> elect(Election election) {
+    public CompletableFuture<List<Reply<ElectionResult>>> elect(Election election) {
         ElectLeadersRequest.Builder request =
                 ElectLeadersRequest.newBuilder()
                         .setElectionType(
@@ -193,8 +182,7 @@ final class ReassignmentCalls {
                         AdminServiceGrpc.getElectLeadersMethod(),
                         request.build(),
                         "cannot elect leaders")
-                .thenApply(ElectLeadersResponse::getResultsList)
-                .thenApply(results -> results.stream().map(this::elected).toList());
+                .thenApply(answer -> Reply.each(answer.getResultsList(), this::elected));
     }
 
     private ElectionResult elected(ElectLeadersResult result) {

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
-import io.taffrail.api.v1.AdminServiceGrpc;
-import io.taffrail.api.v1.DescribeBrokerRequest;
-import io.taffrail.api.v1.DescribeClusterRequest;
-import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.AccessCheck;
@@ -39,7 +35,6 @@ import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
@@ -52,10 +47,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Implementation of {@link Admin} that sends the calls to any broker. */
+/**
+ * Implementation of {@link Admin} that sends the calls to any broker. The command line also uses
+ * its groups of calls, such as {@link #topics}, because they return each result as a {@link Reply}.
+ */
 public final class RemoteAdmin implements Admin {
     private final Connection connection;
     private final TopicCalls topics;
+    private final ClusterCalls cluster;
     private final ReassignmentCalls reassignments;
     private final DepartureCalls departures;
     private final ControllerCalls controllers;
@@ -65,6 +64,7 @@ public final class RemoteAdmin implements Admin {
     public RemoteAdmin(Connection connection) {
         this.connection = connection;
         this.topics = new TopicCalls(connection);
+        this.cluster = new ClusterCalls(connection);
         this.reassignments = new ReassignmentCalls(connection);
         this.departures = new DepartureCalls(connection);
         this.controllers = new ControllerCalls(connection);
@@ -72,9 +72,42 @@ public final class RemoteAdmin implements Admin {
         this.groups = new GroupCalls(connection);
     }
 
+    /** Returns the implementation behind the {@link Admin} of a client. */
+    public static RemoteAdmin of(Admin admin) {
+        return (RemoteAdmin) admin;
+    }
+
+    public TopicCalls topics() {
+        return topics;
+    }
+
+    public ClusterCalls cluster() {
+        return cluster;
+    }
+
+    public ReassignmentCalls reassignments() {
+        return reassignments;
+    }
+
+    public DepartureCalls departures() {
+        return departures;
+    }
+
+    public ControllerCalls controllers() {
+        return controllers;
+    }
+
+    public AccessCalls access() {
+        return access;
+    }
+
+    public GroupCalls groups() {
+        return groups;
+    }
+
     @Override
     public CompletableFuture<TopicDescription> createTopic(NewTopic topic) {
-        return topics.createTopic(topic);
+        return topics.createTopic(topic).thenApply(Reply::value);
     }
 
     @Override
@@ -85,18 +118,18 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<List<TopicSummary>> listTopics(
             String namePrefix, boolean includeInternal) {
-        return topics.listTopics(namePrefix, includeInternal);
+        return topics.listTopics(namePrefix, includeInternal).thenApply(Reply::values);
     }
 
     @Override
     public CompletableFuture<TopicDescription> describeTopic(String topic, boolean progress) {
-        return topics.describeTopic(topic, progress);
+        return topics.describeTopic(topic, progress).thenApply(Reply::value);
     }
 
     @Override
     public CompletableFuture<List<ConfigEntry>> alterTopicConfig(
             String topic, Map<String, String> set, Set<String> unset) {
-        return topics.alterTopicConfig(topic, set, unset);
+        return topics.alterTopicConfig(topic, set, unset).thenApply(Reply::values);
     }
 
     @Override
@@ -108,7 +141,7 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<Map<PartitionRef, DeletedRecords>> deleteRecords(
             Map<PartitionRef, OptionalLong> beforeOffsets) {
-        return topics.deleteRecords(beforeOffsets);
+        return topics.deleteRecords(beforeOffsets).thenApply(Reply::valuesByKey);
     }
 
     @Override
@@ -119,32 +152,17 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<ClusterDescription> describeCluster() {
-        return UnaryCall.read(
-                        connection,
-                        AdminServiceGrpc.getDescribeClusterMethod(),
-                        DescribeClusterRequest.getDefaultInstance(),
-                        "cannot describe the cluster")
-                .thenApply(ClusterValues::cluster);
+        return cluster.describe().thenApply(Reply::value);
     }
 
     @Override
     public CompletableFuture<QuorumDescription> describeQuorum() {
-        return UnaryCall.read(
-                        connection,
-                        AdminServiceGrpc.getDescribeQuorumMethod(),
-                        DescribeQuorumRequest.getDefaultInstance(),
-                        "cannot describe the quorum")
-                .thenApply(ClusterValues::quorum);
+        return cluster.describeQuorum().thenApply(Reply::value);
     }
 
     @Override
     public CompletableFuture<BrokerDescription> describeBroker(int brokerId) {
-        return UnaryCall.read(
-                        connection,
-                        AdminServiceGrpc.getDescribeBrokerMethod(),
-                        DescribeBrokerRequest.newBuilder().setBrokerId(brokerId).build(),
-                        "cannot describe broker " + brokerId)
-                .thenApply(answer -> ClusterValues.broker(answer.getBroker()));
+        return cluster.describeBroker(brokerId).thenApply(Reply::value);
     }
 
     @Override
@@ -152,12 +170,14 @@ public final class RemoteAdmin implements Admin {
             List<PartitionReassignment> wanted,
             OptionalLong throttleBytesPerSecond,
             boolean validateOnly) {
-        return reassignments.reassign(wanted, throttleBytesPerSecond, validateOnly);
+        return reassignments
+                .reassign(wanted, throttleBytesPerSecond, validateOnly)
+                .thenApply(Reply::valuesByKey);
     }
 
     @Override
     public CompletableFuture<ReassignmentPlan> planReassignment(Set<String> ofTopics) {
-        return reassignments.plan(ofTopics);
+        return reassignments.plan(ofTopics).thenApply(Reply::value);
     }
 
     @Override
@@ -168,23 +188,23 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<ReassignmentStatus>> listReassignments(String topic) {
-        return reassignments.list(topic);
+        return reassignments.list(topic).thenApply(Reply::values);
     }
 
     @Override
     public CompletableFuture<List<ElectionResult>> electLeaders(Election election) {
-        return reassignments.elect(election);
+        return reassignments.elect(election).thenApply(Reply::values);
     }
 
     @Override
     public CompletableFuture<DecommissionStatus> decommissionBroker(
             int brokerId, OptionalLong throttleBytesPerSecond) {
-        return departures.decommission(brokerId, throttleBytesPerSecond);
+        return departures.decommission(brokerId, throttleBytesPerSecond).thenApply(Reply::value);
     }
 
     @Override
     public CompletableFuture<DecommissionStatus> cancelDecommission(int brokerId) {
-        return departures.cancelDecommission(brokerId);
+        return departures.cancelDecommission(brokerId).thenApply(Reply::value);
     }
 
     @Override
@@ -194,37 +214,37 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<LostDisk> replaceDisk(int brokerId) {
-        return departures.replaceDisk(brokerId);
+        return departures.replaceDisk(brokerId).thenApply(Reply::value);
     }
 
     @Override
     public CompletableFuture<List<QuorumPeer>> addController(NewController controller) {
-        return controllers.add(controller);
+        return controllers.add(controller).thenApply(Reply::values);
     }
 
     @Override
     public CompletableFuture<List<QuorumPeer>> removeController(ControllerRef controller) {
-        return controllers.remove(controller);
+        return controllers.remove(controller).thenApply(Reply::values);
     }
 
     @Override
     public CompletableFuture<ActiveController> transferControllerLeadership(OptionalInt nodeId) {
-        return controllers.transferLeadership(nodeId);
+        return controllers.transferLeadership(nodeId).thenApply(Reply::value);
     }
 
     @Override
     public CompletableFuture<List<GroupSummary>> listGroups(String idPrefix) {
-        return groups.list(idPrefix);
+        return groups.list(idPrefix).thenApply(Reply::values);
     }
 
     @Override
     public CompletableFuture<GroupDescription> describeGroup(String groupId) {
-        return groups.describe(groupId);
+        return groups.describe(groupId).thenApply(Reply::value);
     }
 
     @Override
     public CompletableFuture<List<ResetPosition>> resetGroup(GroupReset reset) {
-        return groups.reset(reset);
+        return groups.reset(reset).thenApply(Reply::values);
     }
 
     @Override
@@ -234,17 +254,17 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<FinalizedLevel> finalizeFeatureLevel(boolean validateOnly) {
-        return controllers.finalizeFeatureLevel(validateOnly);
+        return controllers.finalizeFeatureLevel(validateOnly).thenApply(Reply::value);
     }
 
     @Override
     public ClusterWatch watchCluster(Consumer<ClusterUpdate> listener) {
-        return new WatchedCluster(connection, listener);
+        return cluster.watch(update -> listener.accept(update.value()));
     }
 
     @Override
     public CompletableFuture<Boolean> alterAccess(AccessChange change) {
-        return access.alter(change);
+        return access.alter(change).thenApply(Reply::value);
     }
 
     @Override
@@ -254,6 +274,6 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<AccessCheck> checkAccess(String principal, Permission permission) {
-        return access.check(principal, permission);
+        return access.check(principal, permission).thenApply(Reply::value);
     }
 }

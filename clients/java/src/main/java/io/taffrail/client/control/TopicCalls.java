@@ -3,7 +3,6 @@ package io.taffrail.client.control;
 
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
-import io.taffrail.api.v1.AlterTopicConfigResponse;
 import io.taffrail.api.v1.CreatePartitionsRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteRecordsRequest;
@@ -37,14 +36,14 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Admin calls about topics and their records. */
-final class TopicCalls {
+public final class TopicCalls {
     private final Connection connection;
 
     TopicCalls(Connection connection) {
         this.connection = connection;
     }
 
-    CompletableFuture<TopicDescription> createTopic(NewTopic topic) {
+    public CompletableFuture<Reply<TopicDescription>> createTopic(NewTopic topic) {
         CreateTopicRequest.Builder request =
                 CreateTopicRequest.newBuilder()
                         .setTopic(topic.topic())
@@ -60,12 +59,7 @@ final class TopicCalls {
                         AdminServiceGrpc.getCreateTopicMethod(),
                         request.build(),
                         "cannot create topic '" + topic.topic() + "'")
-                .thenApply(
-                        answer ->
-                                TopicValues.description(
-                                        answer.getTopic(),
-                                        TopicValues.partitions(
-                                                answer.getTopic().getPartitionsList())));
+                .thenApply(answer -> Reply.of(answer.getTopic(), TopicValues::description));
     }
 
     CompletableFuture<TopicId> deleteTopic(String topic) {
@@ -77,68 +71,50 @@ final class TopicCalls {
                 .thenApply(answer -> TopicId.parse(answer.getTopicId()));
     }
 
-    CompletableFuture<List<TopicSummary>> listTopics(String namePrefix, boolean includeInternal) {
-        ListTopicsRequest first =
-                ListTopicsRequest.newBuilder()
-                        .setNamePrefix(namePrefix)
-                        .setIncludeInternal(includeInternal)
-                        .build();
-        return listTopics(first, new ArrayList<>());
+    public CompletableFuture<List<Reply<TopicSummary>>> listTopics(
+            String namePrefix, boolean includeInternal) {
+        return Pages.all(
+                        token ->
+                                UnaryCall.read(
+                                        connection,
+                                        AdminServiceGrpc.getListTopicsMethod(),
+                                        ListTopicsRequest.newBuilder()
+                                                .setNamePrefix(namePrefix)
+                                                .setIncludeInternal(includeInternal)
+                                                .setPageToken(token)
+                                                .build(),
+                                        "cannot list topics"),
+                        ListTopicsResponse::getNextPageToken)
+                .thenApply(pages -> Pages.join(pages, ListTopicsResponse::getTopicsList))
+                .thenApply(topics -> Reply.each(topics, TopicValues::summary));
     }
 
-    private CompletableFuture<List<TopicSummary>> listTopics(
-            ListTopicsRequest page, List<TopicSummary> before) {
-        return UnaryCall.read(
-                        connection,
-                        AdminServiceGrpc.getListTopicsMethod(),
-                        page,
-                        "cannot list topics")
-                .thenCompose(answer -> nextTopics(page, answer, before));
+    public CompletableFuture<Reply<TopicDescription>> describeTopic(
+            String topic, boolean progress) {
+        return Pages.all(
+                        token ->
+                                UnaryCall.read(
+                                        connection,
+                                        AdminServiceGrpc.getDescribeTopicMethod(),
+                                        DescribeTopicRequest.newBuilder()
+                                                .setTopic(topic)
+                                                .setIncludeProgress(progress)
+                                                .setPageToken(token)
+                                                .build(),
+                                        "cannot describe topic '" + topic + "'"),
+                        DescribeTopicResponse::getNextPageToken)
+                .thenApply(pages -> Reply.of(merged(pages), TopicValues::description));
     }
 
-    private CompletableFuture<List<TopicSummary>> nextTopics(
-            ListTopicsRequest page, ListTopicsResponse answer, List<TopicSummary> before) {
-        List<TopicSummary> all = new ArrayList<>(before);
-        answer.getTopicsList().forEach(topic -> all.add(TopicValues.summary(topic)));
-        if (answer.getNextPageToken().isEmpty()) {
-            return CompletableFuture.completedFuture(all);
-        }
-        return listTopics(page.toBuilder().setPageToken(answer.getNextPageToken()).build(), all);
+    /** Returns the topic as the last page describes it, with the partitions of all pages. */
+    private static io.taffrail.api.v1.TopicDescription merged(List<DescribeTopicResponse> pages) {
+        return pages.get(pages.size() - 1).getTopic().toBuilder()
+                .clearPartitions()
+                .addAllPartitions(Pages.join(pages, page -> page.getTopic().getPartitionsList()))
+                .build();
     }
 
-    CompletableFuture<TopicDescription> describeTopic(String topic, boolean progress) {
-        DescribeTopicRequest first =
-                DescribeTopicRequest.newBuilder()
-                        .setTopic(topic)
-                        .setIncludeProgress(progress)
-                        .build();
-        return describeTopic(first, new ArrayList<>());
-    }
-
-    private CompletableFuture<TopicDescription> describeTopic(
-            DescribeTopicRequest page, List<PartitionDescription> before) {
-        return UnaryCall.read(
-                        connection,
-                        AdminServiceGrpc.getDescribeTopicMethod(),
-                        page,
-                        "cannot describe topic '" + page.getTopic() + "'")
-                .thenCompose(answer -> nextPartitions(page, answer, before));
-    }
-
-    private CompletableFuture<TopicDescription> nextPartitions(
-            DescribeTopicRequest page,
-            DescribeTopicResponse answer,
-            List<PartitionDescription> before) {
-        List<PartitionDescription> all = new ArrayList<>(before);
-        all.addAll(TopicValues.partitions(answer.getTopic().getPartitionsList()));
-        if (answer.getNextPageToken().isEmpty()) {
-            return CompletableFuture.completedFuture(
-                    TopicValues.description(answer.getTopic(), all));
-        }
-        return describeTopic(page.toBuilder().setPageToken(answer.getNextPageToken()).build(), all);
-    }
-
-    CompletableFuture<List<ConfigEntry>> alterTopicConfig(
+    public CompletableFuture<List<Reply<ConfigEntry>>> alterTopicConfig(
             String topic, Map<String, String> set, Set<String> unset) {
         AlterTopicConfigRequest request =
                 AlterTopicConfigRequest.newBuilder()
@@ -151,8 +127,7 @@ final class TopicCalls {
                         AdminServiceGrpc.getAlterTopicConfigMethod(),
                         request,
                         "cannot change the settings of topic '" + topic + "'")
-                .thenApply(AlterTopicConfigResponse::getConfigsList)
-                .thenApply(TopicValues::configs);
+                .thenApply(answer -> Reply.each(answer.getConfigsList(), TopicValues::config));
     }
 
     CompletableFuture<List<PartitionDescription>> createPartitions(
@@ -170,7 +145,7 @@ final class TopicCalls {
                 .thenApply(answer -> TopicValues.partitions(answer.getPartitionsList()));
     }
 
-    CompletableFuture<Map<PartitionRef, DeletedRecords>> deleteRecords(
+    public CompletableFuture<Map<PartitionRef, Reply<DeletedRecords>>> deleteRecords(
             Map<PartitionRef, OptionalLong> beforeOffsets) {
         DeleteRecordsRequest.Builder request = DeleteRecordsRequest.newBuilder();
         beforeOffsets.forEach((partition, before) -> request.addTargets(target(partition, before)));
@@ -192,11 +167,12 @@ final class TopicCalls {
         return target;
     }
 
-    private Map<PartitionRef, DeletedRecords> deleted(
+    private Map<PartitionRef, Reply<DeletedRecords>> deleted(
             List<PartitionRef> asked, DeleteRecordsResponse answer) {
-        Map<PartitionRef, DeletedRecords> deleted = new LinkedHashMap<>();
+        Map<PartitionRef, Reply<DeletedRecords>> deleted = new LinkedHashMap<>();
         for (int n = 0; n < Math.min(asked.size(), answer.getResultsCount()); n++) {
-            deleted.put(asked.get(n), deleted(asked.get(n), answer.getResults(n)));
+            DeleteRecordsResult result = answer.getResults(n);
+            deleted.put(asked.get(n), new Reply<>(result, deleted(asked.get(n), result)));
         }
         return deleted;
     }

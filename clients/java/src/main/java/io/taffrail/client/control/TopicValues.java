@@ -28,13 +28,7 @@ final class TopicValues {
                 topic.getInternal());
     }
 
-    /**
-     * Returns the description of a topic.
-     *
-     * @param partitions all partitions, because a single page of the answer has only some
-     */
-    static io.taffrail.client.admin.TopicDescription description(
-            TopicDescription topic, List<PartitionDescription> partitions) {
+    static io.taffrail.client.admin.TopicDescription description(TopicDescription topic) {
         return new io.taffrail.client.admin.TopicDescription(
                 topic.getTopic(),
                 TopicId.parse(topic.getTopicId()),
@@ -42,8 +36,8 @@ final class TopicValues {
                 topic.getReplicationFactor(),
                 topic.getInternal(),
                 partitioner(topic.getPartitioner()),
-                configs(topic.getConfigsList()),
-                partitions);
+                topic.getConfigsList().stream().map(TopicValues::config).toList(),
+                partitions(topic.getPartitionsList()));
     }
 
     private static String partitioner(io.taffrail.api.v1.Partitioner partitioner) {
@@ -53,11 +47,7 @@ final class TopicValues {
         };
     }
 
-    static List<ConfigEntry> configs(List<io.taffrail.api.v1.ConfigEntry> configs) {
-        return configs.stream().map(TopicValues::config).toList();
-    }
-
-    private static ConfigEntry config(io.taffrail.api.v1.ConfigEntry config) {
+    static ConfigEntry config(io.taffrail.api.v1.ConfigEntry config) {
         return new ConfigEntry(
                 config.getName(),
                 config.getValue(),

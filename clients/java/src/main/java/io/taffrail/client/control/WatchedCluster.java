@@ -5,6 +5,7 @@ import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.ClusterEvent.EventCase;
 import io.taffrail.api.v1.WatchClusterRequest;
 import io.taffrail.api.v1.WatchClusterResponse;
 import io.taffrail.client.TaffrailException;
@@ -16,7 +17,6 @@ import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -28,7 +28,7 @@ final class WatchedCluster implements ClusterWatch {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedCluster.class);
 
     private final Connection connection;
-    private final Consumer<ClusterUpdate> listener;
+    private final Consumer<Reply<ClusterUpdate>> listener;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /** Calls the application in order, on threads that may block. */
@@ -39,7 +39,7 @@ final class WatchedCluster implements ClusterWatch {
     private Stream stream;
     private boolean begunBefore;
 
-    WatchedCluster(Connection connection, Consumer<ClusterUpdate> listener) {
+    WatchedCluster(Connection connection, Consumer<Reply<ClusterUpdate>> listener) {
         this.connection = connection;
         this.listener = listener;
         this.application = MoreExecutors.newSequentialExecutor(connection::answer);
@@ -83,19 +83,29 @@ final class WatchedCluster implements ClusterWatch {
         boolean restarted = begunBefore && !from.told;
         from.told = true;
         begunBefore = true;
-        ClusterUpdate update =
-                new ClusterUpdate(
-                        ClusterValues.version(response.getVersion()),
-                        response.getEventsList().stream()
-                                .map(ClusterValues::event)
-                                .flatMap(Optional::stream)
-                                .toList(),
-                        response.getInitialComplete(),
-                        restarted);
+        Reply<ClusterUpdate> update =
+                Reply.of(withKnownEvents(response), known -> update(known, restarted));
         application.execute(() -> inform(from, update));
     }
 
-    private void inform(Stream from, ClusterUpdate update) {
+    /** Leaves out the events whose kind only a later version knows. */
+    private static WatchClusterResponse withKnownEvents(WatchClusterResponse response) {
+        WatchClusterResponse.Builder known = response.toBuilder().clearEvents();
+        response.getEventsList().stream()
+                .filter(event -> event.getEventCase() != EventCase.EVENT_NOT_SET)
+                .forEach(known::addEvents);
+        return known.build();
+    }
+
+    private static ClusterUpdate update(WatchClusterResponse response, boolean restarted) {
+        return new ClusterUpdate(
+                ClusterValues.version(response.getVersion()),
+                response.getEventsList().stream().map(ClusterValues::event).toList(),
+                response.getInitialComplete(),
+                restarted);
+    }
+
+    private void inform(Stream from, Reply<ClusterUpdate> update) {
         if (ended.isDone()) {
             return;
         }
