@@ -3,7 +3,7 @@ package io.taffrail.cli;
 
 import picocli.CommandLine.Option;
 
-/** Option {@code -o} of commands that show something. */
+/** Option {@code -o} of commands that show or change something. */
 public final class OutputOption {
     @Option(
             names = {"-o", "--output"},
@@ -11,8 +11,7 @@ public final class OutputOption {
             defaultValue = "table",
             completionCandidates = OutputFormat.Names.class,
             description =
-                    "Output format: ${COMPLETION-CANDIDATES}. json prints one object per line, in"
-                            + " protobuf's JSON form of the messages in the .proto files. Default:"
+                    "Output format: ${COMPLETION-CANDIDATES}. json prints one object per line. Default:"
                             + " ${DEFAULT-VALUE}.")
     private OutputFormat output;
 

@@ -7,11 +7,14 @@ import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 
 /** {@code taffrail version}. */
 @Command(name = "version", description = "Print the version.")
 final class VersionCommand implements Callable<Integer> {
     private final Streams streams;
+
+    @Mixin private OutputOption output;
 
     VersionCommand(Streams streams) {
         this.streams = streams;
@@ -19,8 +22,11 @@ final class VersionCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        for (String line : new Version().getVersion()) {
-            streams.out().write((line + "\n").getBytes(UTF_8));
+        if (output.json()) {
+            String number = Version.number();
+            JsonLines.print(streams.out(), json -> json.writeStringField("version", number));
+        } else {
+            streams.out().write((new Version().getVersion()[0] + "\n").getBytes(UTF_8));
         }
         return ExitCode.OK;
     }

@@ -9,11 +9,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.TypeConversionException;
 
@@ -74,6 +76,34 @@ class AllOptionsTest {
     private static Object convert(ArgSpec argument, String text) throws Exception {
         assertThat(argument.converters()).as("converter of %s", argument).hasSize(1);
         return argument.converters()[0].convert(text);
+    }
+
+    private static Stream<CommandSpec> commands(CommandLine command) {
+        return command.getSubcommands().isEmpty()
+                ? Stream.of(command.getCommandSpec())
+                : command.getSubcommands().values().stream().flatMap(AllOptionsTest::commands);
+    }
+
+    private static boolean offersJson(CommandSpec command) {
+        OptionSpec option = command.findOption('o');
+        return option != null
+                && List.of(option.names()).contains("--output")
+                && option.completionCandidates() != null
+                && StreamSupport.stream(option.completionCandidates().spliterator(), false)
+                        .anyMatch("json"::equals);
+    }
+
+    @Test
+    void everyCommandWithAResultOffersJson() {
+        assertThat(commands(Main.commandLine(Streams.ofProcess(), Map.of())))
+                .filteredOn(command -> !offersJson(command))
+                .map(CommandSpec::qualifiedName)
+                .as("commands without -o json")
+                .containsExactlyInAnyOrder(
+                        "taffrail server",
+                        "taffrail dev-cluster",
+                        "taffrail quickstart",
+                        "taffrail completion");
     }
 
     @Test

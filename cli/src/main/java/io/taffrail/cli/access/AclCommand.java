@@ -29,10 +29,12 @@ import picocli.CommandLine.Mixin;
 public final class AclCommand {
     private final Streams streams;
     private final Connection connection;
+    private final AccessChanges changes;
 
     public AclCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
+        this.changes = new AccessChanges(streams, connection);
     }
 
     @Command(name = "list", description = "List the rules, sorted by principal.")
@@ -49,18 +51,18 @@ public final class AclCommand {
     }
 
     @Command(name = "add", description = "Allow principals an operation on resources.")
-    void add(@Mixin RuleArguments arguments) {
+    void add(@Mixin RuleArguments arguments, @Mixin OutputOption output) throws IOException {
         AccessRule rule = arguments.matchable();
-        boolean changed = connection.ask(admin -> admin.alterAccess(AccessChange.add(rule)));
+        boolean changed = changes.send(AccessChange.add(rule), output);
         streams.err().println((changed ? "added the rule: " : "the rule exists already: ") + rule);
         LiteralNames.warning(rule.principal()).ifPresent(streams.err()::println);
         LiteralNames.warning(rule.name()).ifPresent(streams.err()::println);
     }
 
     @Command(name = "remove", description = "Remove a rule. Open streams that depend on it end.")
-    void remove(@Mixin RuleArguments arguments) throws CommandFailedException {
+    void remove(@Mixin RuleArguments arguments, @Mixin OutputOption output) throws IOException {
         AccessRule rule = arguments.rule();
-        if (!connection.ask(admin -> admin.alterAccess(AccessChange.remove(rule)))) {
+        if (!changes.send(AccessChange.remove(rule), output)) {
             throw new CommandFailedException(
                     "there is no rule '" + rule + "'. List the rules with 'taffrail acl list'");
         }

@@ -30,10 +30,12 @@ import picocli.CommandLine.Spec;
 public final class QuotaCommand {
     private final Streams streams;
     private final Connection connection;
+    private final AccessChanges changes;
 
     public QuotaCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
+        this.changes = new AccessChanges(streams, connection);
     }
 
     /** Principals as the argument of a command. */
@@ -103,21 +105,22 @@ public final class QuotaCommand {
             description =
                     "Replace a quota. Rates that are left out have no limit. If several quotas"
                             + " match a principal, only the most specific one counts.")
-    void set(@Mixin Principals principals, @Mixin Rates rates) {
+    void set(@Mixin Principals principals, @Mixin Rates rates, @Mixin OutputOption output)
+            throws IOException {
         Quota quota = principals.quota(rates.bytesIn, rates.bytesOut, rates.requests);
         if (quota.equals(Quota.none(quota.principal()))) {
             throw new ParameterException(
                     principals.spec.commandLine(), "set --bytes-in, --bytes-out or --requests");
         }
-        connection.ask(admin -> admin.alterAccess(AccessChange.set(quota)));
+        changes.send(AccessChange.set(quota), output);
         streams.err().println("set the quota of " + quota.principal());
         LiteralNames.warning(quota.principal()).ifPresent(streams.err()::println);
     }
 
     @Command(name = "remove", description = "Remove a quota.")
-    void remove(@Mixin Principals principals) throws CommandFailedException {
+    void remove(@Mixin Principals principals, @Mixin OutputOption output) throws IOException {
         Quota none = principals.quota(0, 0, 0);
-        if (!connection.ask(admin -> admin.alterAccess(AccessChange.set(none)))) {
+        if (!changes.send(AccessChange.set(none), output)) {
             throw new CommandFailedException(
                     "there is no quota of "
                             + none.principal()

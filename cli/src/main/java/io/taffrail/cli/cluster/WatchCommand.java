@@ -53,8 +53,8 @@ final class WatchCommand implements Callable<Integer> {
                 Interruption interruption = Interruption.listen(streams, () -> {});
                 ClusterWatch watch = RemoteAdmin.of(client.admin()).cluster().watch(updates::add)) {
             while (!interruption.asked()) {
-                boolean ended =
-                        watch.ended().isDone(); // read first, because updates precede the end
+                // Read this first, because a last update may arrive just before the end.
+                boolean ended = watch.ended().isDone();
                 Reply<ClusterUpdate> update = updates.poll(LOOK_EVERY_MS, TimeUnit.MILLISECONDS);
                 if (update != null) {
                     show(update);

@@ -2,11 +2,14 @@
 package io.taffrail.cli.group;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.client.TaffrailClient;
+import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code taffrail group delete}. */
@@ -19,6 +22,8 @@ final class DeleteCommand implements Callable<Integer> {
     private final Streams streams;
     private final Connection connection;
 
+    @Mixin private OutputOption output;
+
     @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
     private String groupId;
 
@@ -28,11 +33,12 @@ final class DeleteCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
-        try (TaffrailClient client = connection.open()) {
-            TaffrailClient.await(client.admin().deleteGroup(groupId));
-            streams.err().println("deleted the group '" + groupId + "'");
+    public Integer call() throws IOException {
+        connection.ask(admin -> admin.deleteGroup(groupId));
+        if (output.json()) {
+            JsonLines.print(streams.out(), json -> json.writeStringField("groupId", groupId));
         }
+        streams.err().println("deleted the group '" + groupId + "'");
         return ExitCode.OK;
     }
 }

@@ -3,16 +3,19 @@ package io.taffrail.cli.group;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.Units;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.cli.records.StartOption;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.StartFrom;
-import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.ResetPosition;
+import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,6 +24,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -41,6 +45,8 @@ final class ResetCommand implements Callable<Integer> {
     private final Connection connection;
 
     @Spec private CommandSpec spec;
+
+    @Mixin private OutputOption output;
 
     @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
     private String groupId;
@@ -102,24 +108,16 @@ final class ResetCommand implements Callable<Integer> {
                 target.to != null
                         ? GroupReset.to(groupId, target.to)
                         : GroupReset.by(groupId, target.by);
-        List<ResetPosition> results;
-        try (TaffrailClient client = connection.open()) {
-            results =
-                    TaffrailClient.await(
-                            client.admin()
-                                    .resetGroup(
-                                            reset.withTopic(topic, partitions)
-                                                    .withValidateOnly(dryRun)));
-        }
-        show(results);
+        GroupReset asked = reset.withTopic(topic, partitions).withValidateOnly(dryRun);
+        show(connection.ask(admin -> admin.groups().reset(asked)));
         return ExitCode.OK;
     }
 
     /** Shows all results before it throws the first error. */
-    private void show(List<ResetPosition> results) throws IOException {
+    private void show(List<Reply<ResetPosition>> results) throws IOException {
         List<TaffrailException> failures = new ArrayList<>();
         Table table = new Table("TOPIC", "PARTITION", "OLD OFFSET", "NEW OFFSET");
-        for (ResetPosition result : results) {
+        for (ResetPosition result : Reply.values(results)) {
             if (result.error().isPresent()) {
                 failures.add(result.error().get());
             } else {
@@ -130,7 +128,15 @@ final class ResetCommand implements Callable<Integer> {
                         result.offset());
             }
         }
-        table.writeTo(streams.out());
+        if (output.json()) {
+            try {
+                ProtoJson.print(streams.out(), results, ResetPosition::error);
+            } catch (ReaderGoneException e) {
+                // The exit code still reports the result.
+            }
+        } else {
+            table.writeTo(streams.out());
+        }
         if (!failures.isEmpty()) {
             failures.subList(1, failures.size())
                     .forEach(failure -> streams.err().println(failure.getMessage()));

@@ -3,6 +3,7 @@ package io.taffrail.cli.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
 import io.taffrail.cli.records.CompressionNames;
@@ -52,6 +53,7 @@ final class AppendCommand implements Callable<Integer> {
     @Spec private CommandSpec spec;
 
     @Mixin private LogDirectory directory;
+    @Mixin private OutputOption output;
 
     @Parameters(
             index = "1",
@@ -162,7 +164,7 @@ final class AppendCommand implements Callable<Integer> {
             Optional<byte[]> separator =
                     Optional.ofNullable(keySeparator).map(text -> text.getBytes(UTF_8));
             new AppendLines(streams, directory, config, compression, batchBytes, separator)
-                    .run(in, found.orElse(made));
+                    .run(in, found.orElse(made), output);
         }
         return ExitCode.OK;
     }

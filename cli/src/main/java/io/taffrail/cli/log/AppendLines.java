@@ -4,6 +4,9 @@ package io.taffrail.cli.log;
 import static io.taffrail.model.batch.RecordBatchLayout.HEADER_BYTES;
 
 import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.log.BatchAppender.RejectedException;
 import io.taffrail.cli.records.LineReader;
@@ -63,7 +66,7 @@ final class AppendLines {
         this.keySeparator = keySeparator;
     }
 
-    void run(InputStream in, TopicPartition partition) throws IOException {
+    void run(InputStream in, TopicPartition partition, OutputOption output) throws IOException {
         Files.createDirectories(directory.path());
         int threads = Runtime.getRuntime().availableProcessors();
         ExecutorService flusher = Executors.newSingleThreadExecutor(daemons("flusher"));
@@ -88,7 +91,7 @@ final class AppendLines {
             compressing.shutdownNow();
             flusher.shutdownNow();
         }
-        report(outcome, progress);
+        report(outcome, progress, output);
     }
 
     /**
@@ -99,8 +102,17 @@ final class AppendLines {
      */
     private record Outcome(AppendTally durable, Optional<String> failure) {}
 
-    private void report(Outcome outcome, AppendProgress progress) throws CommandFailedException {
-        streams.err().println(outcome.durable.summary(progress.elapsedNanos()));
+    private void report(Outcome outcome, AppendProgress progress, OutputOption output)
+            throws IOException {
+        long nanos = progress.elapsedNanos();
+        if (output.json()) {
+            try {
+                JsonLines.print(streams.out(), json -> outcome.durable.write(json, nanos));
+            } catch (ReaderGoneException e) {
+                // The exit code still reports the result.
+            }
+        }
+        streams.err().println(outcome.durable.summary(nanos));
         remarks.forEach(streams.err()::println);
         if (outcome.failure.isPresent()) {
             throw new CommandFailedException(

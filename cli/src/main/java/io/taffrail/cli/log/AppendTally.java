@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.log;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import io.taffrail.cli.JsonLines;
+import java.io.IOException;
 import java.util.Locale;
 
 /**
@@ -47,6 +50,17 @@ record AppendTally(
                 endOffset - 1,
                 nanos / 1e9,
                 megabytesPerSecond(nanos));
+    }
+
+    /** Writes the counts as fields, with underscores as in the other commands for logs. */
+    void write(JsonGenerator json, long nanos) throws IOException {
+        JsonLines.int64(json, "records", records);
+        JsonLines.int64(json, "bytes", lineBytes);
+        JsonLines.int64(json, "batches", batches);
+        JsonLines.int64(json, "stored_bytes", storedBytes);
+        JsonLines.int64(json, "base_offset", firstOffset);
+        JsonLines.int64(json, "end_offset", endOffset);
+        json.writeNumberField("seconds", nanos / 1e9);
     }
 
     String progress(long nanos) {

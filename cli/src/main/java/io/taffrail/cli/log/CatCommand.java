@@ -56,7 +56,7 @@ final class CatCommand implements Callable<Integer> {
     private long maxRecords = Long.MAX_VALUE;
 
     @Option(
-            names = "--format",
+            names = {"-o", "--format", "--output"},
             paramLabel = "FORMAT",
             defaultValue = "value",
             completionCandidates = CatFormat.Names.class,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.log;
 
-import io.taffrail.cli.OutputFormat;
+import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.logstore.inspect.Finding;
@@ -13,7 +13,6 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
 /** {@code taffrail log verify}. */
 @Command(
@@ -31,15 +30,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Mixin private LogDirectory directory;
 
-    @Option(
-            names = {"-o", "--output"},
-            paramLabel = "FORMAT",
-            defaultValue = "table",
-            completionCandidates = OutputFormat.Names.class,
-            description =
-                    "Output format: ${COMPLETION-CANDIDATES}. json prints one object per line."
-                            + " Default: ${DEFAULT-VALUE}.")
-    private OutputFormat output;
+    @Mixin private OutputOption output;
 
     VerifyCommand(Streams streams) {
         this.streams = streams;
@@ -58,7 +49,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     private void print(VerifyReport report) throws IOException {
         try (LogPrinter printer =
-                output == OutputFormat.JSON
+                output.json()
                         ? new JsonPrinter(streams.out(), false)
                         : new TablePrinter(streams.out(), false)) {
             for (SegmentReport segment : report.segments()) {

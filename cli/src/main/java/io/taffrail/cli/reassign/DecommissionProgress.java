@@ -28,10 +28,6 @@ final class DecommissionProgress {
         looksWithoutHope = hopeless ? looksWithoutHope + 1 : 0;
     }
 
-    DecommissionStatus status() {
-        return status;
-    }
-
     boolean isDone() {
         return status.remainingReplicaCount() == 0;
     }

@@ -3,11 +3,15 @@ package io.taffrail.cli.reassign;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.client.TaffrailClient;
+import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code taffrail broker unregister}. */
@@ -22,6 +26,8 @@ public final class UnregisterCommand implements Callable<Integer> {
     private final Streams streams;
     private final Connection connection;
 
+    @Mixin private OutputOption output;
+
     @Parameters(paramLabel = "ID", converter = IdOption.class, description = "The broker's id.")
     private int brokerId;
 
@@ -31,11 +37,19 @@ public final class UnregisterCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
         try (TaffrailClient client = connection.open()) {
             // Before the change, because a failure after it would look as if nothing had changed.
             boolean controller = NodeRoles.isController(client.admin(), brokerId);
             TaffrailClient.await(client.admin().unregisterBroker(brokerId));
+            if (output.json()) {
+                JsonLines.print(
+                        streams.out(),
+                        json -> {
+                            json.writeNumberField("brokerId", brokerId);
+                            json.writeBooleanField("controller", controller);
+                        });
+            }
             streams.err().println("broker " + brokerId + " is unregistered");
             if (controller) {
                 streams.err()

@@ -107,7 +107,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     private boolean untilEnd;
 
     @Option(
-            names = "--format",
+            names = {"-o", "--format", "--output"},
             paramLabel = "FORMAT",
             defaultValue = "value",
             completionCandidates = FormatNames.class,

@@ -3,7 +3,9 @@ package io.taffrail.cli.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.ProgressLine;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.records.JsonRecordReader.InvalidRecordException;
@@ -152,6 +154,15 @@ public final class LineProducer {
                 answers.acknowledged(),
                 sentBytes / 1e6,
                 sentBytes * 1e3 / Math.max(nanos, 1));
+    }
+
+    /** Writes the numbers of {@link #summary} as fields. */
+    void writeSummary(JsonGenerator json) throws IOException {
+        JsonLines.int64(json, "records", answers.acknowledged());
+        JsonLines.int64(json, "bytes", sentBytes);
+        json.writeNumberField("seconds", progress.elapsedNanos() / 1e9);
+        JsonLines.int64(json, "linesWithoutKey", maker.linesWithoutKey());
+        JsonLines.int64(json, "keysNotUtf8", maker.keysNotUtf8());
     }
 
     /** Returns the result for the user: a line of numbers, and one line per remark. */

@@ -4,6 +4,8 @@ package io.taffrail.cli.records;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
 import io.taffrail.cli.topic.TopicName;
@@ -26,6 +28,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -50,6 +53,8 @@ public final class ProduceCommand implements Callable<Integer> {
     private final Connection connection;
 
     @Spec private CommandSpec spec;
+
+    @Mixin private OutputOption output;
 
     @Parameters(
             index = "0",
@@ -182,6 +187,9 @@ public final class ProduceCommand implements Callable<Integer> {
             lines.sendLines(in);
         } else {
             lines.sendTexts(messages);
+        }
+        if (output.json()) {
+            JsonLines.print(streams.out(), lines::writeSummary);
         }
         lines.summary().lines().forEach(streams.err()::println);
     }

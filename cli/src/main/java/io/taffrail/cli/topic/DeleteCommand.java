@@ -2,12 +2,15 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.client.TaffrailClient;
 import io.taffrail.model.TopicId;
+import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code taffrail topic delete}. */
@@ -18,6 +21,8 @@ final class DeleteCommand implements Callable<Integer> {
     private final Streams streams;
     private final Connection connection;
 
+    @Mixin private OutputOption output;
+
     @Parameters(paramLabel = "NAME", converter = TopicName.class, description = "The topic.")
     private String name;
 
@@ -27,11 +32,17 @@ final class DeleteCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
-        try (TaffrailClient client = connection.open()) {
-            TopicId deleted = TaffrailClient.await(client.admin().deleteTopic(name));
-            streams.err().println("deleted the topic '" + name + "', id " + deleted);
+    public Integer call() throws IOException {
+        TopicId deleted = connection.ask(admin -> admin.deleteTopic(name));
+        if (output.json()) {
+            JsonLines.print(
+                    streams.out(),
+                    json -> {
+                        json.writeStringField("topic", name);
+                        json.writeStringField("topicId", deleted.toString());
+                    });
         }
+        streams.err().println("deleted the topic '" + name + "', id " + deleted);
         return ExitCode.OK;
     }
 }

@@ -2,12 +2,18 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.DeletedRecords;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +21,7 @@ import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -34,6 +41,8 @@ final class TrimCommand implements Callable<Integer> {
     private final Connection connection;
 
     @Spec private CommandSpec spec;
+
+    @Mixin private OutputOption output;
 
     @Parameters(paramLabel = "NAME", converter = TopicName.class, description = "The topic.")
     private String name;
@@ -66,13 +75,15 @@ final class TrimCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
+    public Integer call() throws IOException {
         if (partitions.stream().anyMatch(partition -> partition < 0)) {
             throw new ParameterException(spec.commandLine(), "--partition must not be negative");
         }
         try (TaffrailClient client = connection.open()) {
-            Admin admin = client.admin();
-            show(TaffrailClient.await(admin.deleteRecords(before.find(admin, named(admin)))));
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            show(
+                    TaffrailClient.await(
+                            admin.topics().deleteRecords(before.find(admin, named(admin)))));
         }
         return ExitCode.OK;
     }
@@ -86,10 +97,18 @@ final class TrimCommand implements Callable<Integer> {
     }
 
     /** Shows all results before it throws the first error. */
-    private void show(Map<PartitionRef, DeletedRecords> deleted) {
+    private void show(Map<PartitionRef, Reply<DeletedRecords>> deleted) throws IOException {
+        if (output.json()) {
+            try {
+                ProtoJson.print(streams.out(), deleted.values(), DeletedRecords::error);
+            } catch (ReaderGoneException e) {
+                // The exit code still reports the result.
+            }
+        }
         List<TaffrailException> failures = new ArrayList<>();
         deleted.forEach(
-                (partition, result) -> {
+                (partition, reply) -> {
+                    DeletedRecords result = reply.value();
                     if (result.error().isPresent()) {
                         failures.add(result.error().get());
                     } else {

@@ -249,6 +249,12 @@ class ReassignCommandsTest {
     }
 
     @Test
+    void printsTheUnregisteredBrokerAsJson() {
+        assertThat(done("broker", "unregister", 8, "-o", "json").out())
+                .isEqualTo("{\"brokerId\":8,\"controller\":false}\n");
+    }
+
+    @Test
     void asksNothingAfterABrokerIsUnregistered() {
         cluster.describesOnlyUntilAChange();
 
