@@ -50,6 +50,7 @@
     <google-java-format.version>1.28.0</google-java-format.version> <!-- the newest that runs on JDK 17 -->
     <grpc.version>1.85.1</grpc.version>
     <grpc-protoc-plugin.version>1.83.0</grpc-protoc-plugin.version> <!-- later ones are not on Maven Central -->
+    <gson.version>2.15.0</gson.version> <!-- else protobuf's JsonFormat brings an old one -->
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.22.4</jackson.version>
@@ -207,6 +208,11 @@
         <version>${project.version}</version>
       </dependency>
 
+      <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
+      </dependency>
       <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
