@@ -18,6 +18,7 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +39,8 @@ final class FixedAnswers implements AutoCloseable {
                     .build();
 
     private final Server server =
-            NettyServerBuilder.forAddress(new InetSocketAddress(HOST, 0))
+            NettyServerBuilder.forAddress(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                     .addService(service(AdminServiceGrpc.getServiceDescriptor()))
                     .addService(service(GroupServiceGrpc.getServiceDescriptor()))
                     .build();
