@@ -49,7 +49,7 @@ final class GuideShell implements AutoCloseable {
                         .redirectErrorStream(true);
         builder.environment().keySet().removeIf(name -> name.startsWith("TAFFRAIL_"));
         builder.environment().put("PATH", folder + ":" + System.getenv("PATH"));
-        builder.environment().put("XDG_CONFIG_HOME", folder.toString());
+        builder.environment().put("XDG_CONFIG_HOME", folder.resolve("no-profiles").toString());
         bash = builder.start();
         run("trap 'kill -9 $(jobs -p)' EXIT");
     }
@@ -67,6 +67,20 @@ final class GuideShell implements AutoCloseable {
     String next(String expected) throws IOException {
         assertThat(blocks.element()).contains(expected);
         return run(blocks.remove());
+    }
+
+    /**
+     * Runs the one block that contains the text, wherever it is on the page. Returns its output.
+     */
+    String block(String text) throws IOException {
+        List<String> found = blocks.stream().filter(block -> block.contains(text)).toList();
+        assertThat(found).as("blocks with '%s'", text).hasSize(1);
+        return run(found.get(0));
+    }
+
+    /** Returns the blocks that {@link #next} has not run. */
+    List<String> blocks() {
+        return List.copyOf(blocks);
     }
 
     String run(String commands) throws IOException {

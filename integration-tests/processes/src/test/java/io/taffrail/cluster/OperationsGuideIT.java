@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.cli.Main;
+import io.taffrail.cli.Streams;
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.node.Command;
+import io.taffrail.testsupport.FreePorts;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the commands of docs/operations.md on its practice cluster. */
+@Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("soak") // about forty starts of a node
+class OperationsGuideIT {
+    /** Blocks of the page in its order, each with a text that only this block contains. */
+    private enum Block {
+        LOOK("cluster quorum"),
+        LOWER_MIN_ISR("min.insync.replicas=1"),
+        ROLL("stop $n; start $n"),
+        LOSE_DISK("replace-disk"),
+        ELECT("--unclean"),
+        TRIM("topic trim"),
+        VERIFY("log verify"),
+        REPAIR("mv data-1/logs"),
+        LOSE_MAJORITY("lose two disks"),
+        INSPECT("recovery inspect"),
+        PLAN("recovery plan"),
+        APPLY("recovery apply"),
+        REJOIN("add-controller"),
+        BACK_UP("tar czf"),
+        RESTORE("tar xzf"),
+        SAVE_TOPIC("group describe"),
+        LOAD_TOPIC("create orders-copy"),
+        PRACTICE("start() {");
+
+        private final String text;
+
+        Block(String text) {
+            this.text = text;
+        }
+    }
+
+    @TempDir private Path folder;
+    private GuideShell shell;
+
+    @BeforeEach
+    void startPracticeCluster() throws IOException {
+        shell = new GuideShell(Path.of("../..", "docs", "operations.md"), folder);
+        Command.of("sh", "-c", "jq --version && curl --version").runToInstall();
+        assertThat(shell.blocks()).as("blocks that the tests run").hasSameSizeAs(Block.values());
+        run(Block.PRACTICE);
+    }
+
+    @AfterEach
+    void close() {
+        shell.close();
+    }
+
+    @Test
+    void restartsRepairsTrimsAndCopies() throws Exception {
+        assertThat(run(Block.LOOK)).doesNotContain("not healthy").containsPattern("data-1 +online");
+        run(Block.LOWER_MIN_ISR);
+        try (Workload workload =
+                Workload.begin(
+                        settings(),
+                        id -> folder.resolve("data-" + id),
+                        FaultyCluster.topic("steady", 3, 0))) {
+            workload.awaitProgress();
+            run(Block.ROLL);
+            assertThat(workload.judge()).isEmpty();
+            assertThat(workload.failures()).isEmpty();
+        }
+
+        run(Block.TRIM);
+        assertThat(read("orders", 0)).isEqualTo(numbers(101, 1000));
+        run(Block.VERIFY);
+        run(Block.REPAIR);
+        assertThat(lines("taffrail log cat data-1/logs/orders-0.*"))
+                .endsWith("1000")
+                .contains("101");
+
+        run(Block.SAVE_TOPIC);
+        run(Block.LOAD_TOPIC);
+        assertThat(read("orders-copy", 0)).isEqualTo(numbers(101, 1000));
+        List<String> unread = new ArrayList<>();
+        IntStream.range(0, 3).forEach(any -> unread.addAll(numbers(401, 1000)));
+        assertThat(taffrail("consume orders-copy --group billing --until-end", ""))
+                .containsExactlyInAnyOrderElementsOf(unread);
+    }
+
+    @Test
+    void replacesADiskAndElectsAReplicaThatLostItsRecords() throws Exception {
+        create("events", 2);
+        write("events", 1, 10);
+
+        assertThat(run(Block.LOSE_DISK)).contains("have no leader: events-0", "has the vote");
+        run(Block.ELECT);
+
+        write("events", 11, 20);
+        assertThat(read("events", 0)).isEqualTo(numbers(11, 20));
+        assertThat(lines("taffrail log cat data-2/logs/orders-1.*")).isEqualTo(numbers(1, 1000));
+        awaitHealthy();
+    }
+
+    @Test
+    void restoresAColdCopyOnTheSameAddressesAndOnOthers() throws Exception {
+        run(Block.BACK_UP);
+        shell.run("taffrail topic delete orders");
+
+        run(Block.RESTORE);
+        assertThat(recover()).doesNotContain("FINDING", "without a report");
+        assertAsAtTheBackup();
+        assertThat(taffrail("topic describe orders", ""))
+                .anyMatch(line -> line.matches("retention.ms +-1 .*"));
+        String firstId = clusterId();
+
+        shell.run(
+                "rm -r reports replaced-*; api=(%s) raft=(%s)".formatted(freePorts(), freePorts()));
+        run(Block.RESTORE);
+        recover();
+        assertAsAtTheBackup();
+        assertThat(clusterId()).isNotEqualTo(firstId);
+    }
+
+    private void assertAsAtTheBackup() throws IOException {
+        awaitHealthy();
+        assertThat(read("orders", 2)).isEqualTo(numbers(1, 1000));
+        assertThat(taffrail("consume orders --group billing --until-end", "")).hasSize(3 * 600);
+    }
+
+    /** A process that is paused while its files are copied stands for an atomic snapshot. */
+    @Test
+    void restoresSnapshotsOfRunningNodesFromDifferentMoments() throws Exception {
+        create("ledger", 0, 1, 2);
+        for (int node = 0; node < 3; node++) {
+            write("ledger", 100 * node + 1, 100 * node + 100);
+            shell.run(
+                    "kill -STOP ${pid[%1$d]}; cp -R data-%1$d copy; kill -CONT ${pid[%1$d]}; tar czf backup-%1$d.tar.gz -C copy .; rm -r copy"
+                            .formatted(node));
+            awaitHealthy();
+        }
+        write("ledger", 301, 400);
+
+        run(Block.RESTORE);
+        recover();
+
+        write("ledger", 301, 310);
+        assertThat(read("ledger", 0)).isEqualTo(numbers(1, 310));
+        awaitHealthy();
+    }
+
+    @Test
+    void recoversFromTheOnlyNodeThatIsLeft() throws Exception {
+        run(Block.LOSE_MAJORITY);
+
+        assertThat(recover())
+                .contains("Brokers without a report: 1-2")
+                .containsPattern("orders +0-2 +may lack records");
+
+        assertAsAtTheBackup();
+        run(Block.ROLL);
+    }
+
+    /** Node 0 misses a topic, records, leader epochs and producer ids. Broker 3 has them. */
+    @Test
+    void keepsAcknowledgedRecordsThatTheSurvivingControllerNeverHeardOf() throws Exception {
+        shell.run(
+                "api[3]=%d; controllers=0@127.0.0.1:${raft[0]}:${api[0]},1@127.0.0.1:${raft[1]}:${api[1]},2@127.0.0.1:${raft[2]}:${api[2]}; http[3]=%d"
+                        .formatted(FreePorts.next().port(), FreePorts.next().port()));
+        String startBroker =
+                "taffrail server --set node.id=3 --set roles=broker --set data.dir=data-3 --set controllers=$controllers"
+                        + " --set api.listen=127.0.0.1:${api[3]} --set http.listen=127.0.0.1:${http[3]} >> node-3.log 2>&1 & pid[3]=$!";
+        shell.run(startBroker + "; ready 3");
+        create("ledger", 0, 1, 3);
+        write("ledger", 1, 100);
+        shell.run("kill -9 ${pid[0]}; stop 0");
+        write("ledger", 101, 200);
+        create("late", 1, 3);
+        write("late", 1, 100);
+        shell.run(
+                "taffrail cluster elect --topic ledger --leader 3; taffrail cluster elect --topic ledger --leader 1");
+        write("ledger", 201, 300);
+        int epochBefore = leaderEpoch("ledger");
+        shell.run("kill -9 ${pid[1]} ${pid[2]} ${pid[3]}; stop 1 2 3; left='3 0' options=''");
+
+        run(Block.INSPECT);
+        assertThat(run(Block.PLAN))
+                .contains("node 0 has the newest copy")
+                .containsPattern("late +0 +unknown topic");
+        run(Block.APPLY);
+
+        // Both lost controllers come back. They are a majority of the former cluster.
+        shell.run("start 0; " + startBroker + "; until taffrail cluster quorum; do sleep 1; done");
+        shell.run(
+                "TAFFRAIL_ROLES=controller start 1 2; wait ${pid[1]} || true; wait ${pid[2]} || true");
+        for (int node = 1; node <= 2; node++) {
+            assertThat(folder.resolve("node-" + node + ".log"))
+                    .content()
+                    .contains("was recovered without this node");
+        }
+
+        shell.run("stop 0; rm -r data-1 data-2");
+        run(Block.REJOIN);
+        shell.run("ready 3");
+        write("ledger", 301, 400);
+        write("late", 101, 200);
+        assertThat(read("ledger", 0)).isEqualTo(numbers(1, 400));
+        assertThat(read("late", 0)).isEqualTo(numbers(1, 200));
+        assertThat(leaderEpoch("ledger")).isGreaterThan(epochBefore);
+        assertAsAtTheBackup();
+        for (int node : List.of(0, 1, 3)) {
+            assertThat(lines("taffrail log cat data-" + node + "/logs/ledger-0.*"))
+                    .isEqualTo(numbers(1, 400));
+        }
+        shell.run("kill -9 ${pid[0]}; taffrail topic create after-the-recovery");
+    }
+
+    /** Runs the steps of the recovery, and returns the plan. */
+    private String recover() throws IOException {
+        run(Block.INSPECT);
+        String plan = run(Block.PLAN);
+        run(Block.APPLY);
+        run(Block.REJOIN);
+        return plan;
+    }
+
+    private String run(Block block) throws IOException {
+        return shell.block(block.text);
+    }
+
+    private void awaitHealthy() throws IOException {
+        shell.run("until taffrail cluster health; do sleep 1; done");
+    }
+
+    private ClientSettings settings() throws IOException {
+        return ClientSettings.of(bootstrap());
+    }
+
+    private String bootstrap() throws IOException {
+        return lines("echo $TAFFRAIL_BOOTSTRAP").get(0);
+    }
+
+    private void create(String topic, Integer... brokerIds) throws IOException {
+        try (TaffrailClient client = TaffrailClient.connect(settings())) {
+            TaffrailClient.await(
+                    client.admin()
+                            .createTopic(
+                                    NewTopic.named(topic)
+                                            .withAssignments(List.of(List.of(brokerIds)))));
+        }
+    }
+
+    /** Writes numbers with a new idempotent producer, and waits for their acknowledgements. */
+    private void write(String topic, int first, int last) throws IOException {
+        taffrail("produce " + topic, String.join("\n", numbers(first, last)));
+    }
+
+    private List<String> read(String topic, int partition) throws IOException {
+        return taffrail("consume " + topic + " --until-end --partition " + partition, "");
+    }
+
+    private int leaderEpoch(String topic) throws IOException {
+        try (TaffrailClient client = TaffrailClient.connect(settings())) {
+            return TaffrailClient.await(client.admin().describeTopic(topic))
+                    .partitions()
+                    .get(0)
+                    .leaderEpoch();
+        }
+    }
+
+    private String clusterId() throws IOException {
+        return lines("grep cluster_id data-0/node.properties").get(0);
+    }
+
+    /** Runs a command in this process, which is cheaper than the shell. Returns its stdout. */
+    private List<String> taffrail(String command, String input) throws IOException {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        int exitCode =
+                Main.run(
+                        Streams.of(
+                                new ByteArrayInputStream(input.getBytes(UTF_8)),
+                                out,
+                                new PrintStream(err, true, UTF_8),
+                                false),
+                        (command + " --bootstrap " + bootstrap()).split(" ", -1));
+        assertThat(exitCode).as("%s: %s", command, err).isZero();
+        return out.toString(UTF_8).lines().toList();
+    }
+
+    /** Returns the lines that a command writes to stdout. */
+    private List<String> lines(String command) throws IOException {
+        shell.run(command + " > stdout.txt");
+        return Files.readAllLines(folder.resolve("stdout.txt"));
+    }
+
+    private static List<String> numbers(int first, int last) {
+        return IntStream.rangeClosed(first, last).mapToObj(Integer::toString).toList();
+    }
+
+    private static String freePorts() {
+        return IntStream.range(0, 3)
+                .mapToObj(any -> "" + FreePorts.next().port())
+                .collect(Collectors.joining(" "));
+    }
+}
