@@ -24,6 +24,7 @@ import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.model.LogError;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.UUID;
@@ -60,7 +61,8 @@ class QuorumErrorsTest {
     void start() throws IOException {
         controller = ScriptedController.start(FeatureLevel.MAX);
         server =
-                NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
+                NettyServerBuilder.forAddress(
+                                new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                         .addService(newcomer)
                         .build()
                         .start();
