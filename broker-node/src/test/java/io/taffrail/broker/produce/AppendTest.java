@@ -34,6 +34,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,6 +76,11 @@ class AppendTest {
 
     private LogFailure failure(AppendRequest.Builder request) {
         return StatusTranslator.fromException(refused(request)).orElseThrow();
+    }
+
+    /** Runs a blocking call. The common pool of Java 25 has only one thread on two cores. */
+    private static <T> CompletableFuture<T> onOwnThread(Supplier<T> call) {
+        return CompletableFuture.supplyAsync(call, task -> new Thread(task).start());
     }
 
     @Test
@@ -253,7 +259,7 @@ class AppendTest {
         FakePartitionLeader leader = fixture.lead(0);
         fixture.worker.shut();
         CompletableFuture<AppendResponse> response =
-                CompletableFuture.supplyAsync(
+                onOwnThread(
                         () ->
                                 append(
                                         to(newRecord(
@@ -332,11 +338,11 @@ class AppendTest {
         FakePartitionLeader leader = fixture.lead(0);
         leader.holdCommits();
         CompletableFuture<AppendResponse> written =
-                CompletableFuture.supplyAsync(() -> append(to(newRecord("a")).setPartition(0)));
+                onOwnThread(() -> append(to(newRecord("a")).setPartition(0)));
         Waiting.until(() -> leader.logEndOffset() == 1);
         CompletableFuture<Void> finished = fixture.methods.finishWrites();
         CompletableFuture<AppendResponse> held =
-                CompletableFuture.supplyAsync(() -> append(to(newRecord("b")).setPartition(0)));
+                onOwnThread(() -> append(to(newRecord("b")).setPartition(0)));
         Waiting.until(() -> leader.listenerCount() == 1);
         assertThat(finished).isNotDone();
         leader.releaseCommits();
