@@ -25,8 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * small copy. Java and Maven are scripts that print their arguments.
  */
 class LauncherTest {
-    private static final Path LAUNCHER =
-            Path.of("").toAbsolutePath().getParent().resolve("bin/taffrail");
+    private static final Path LAUNCHER = Path.of("../../bin/taffrail");
     private final Instant built = Instant.now().minusSeconds(100);
 
     @TempDir private Path folder;
@@ -107,6 +106,20 @@ class LauncherTest {
                 .contains("UseParallelGC")
                 .doesNotContain("UseSerialGC");
         assertThat(runAsOwner(String.format(run, "")).output()).contains("UseSerialGC");
+    }
+
+    @Test
+    void watchesTheSourcesOfANestedModule() throws Exception {
+        Path jar = tree.resolve("clients/java/target/client-1.jar");
+        write(jar, "");
+        write(tree.resolve("clients/java/pom.xml"), "");
+        write(tree.resolve("clients/java/src/main/Client.java"), "");
+        write(target.resolve("classpath"), jar.toString());
+        letOthersRead();
+        touch("clients/java/src/main/Client.java");
+
+        assertThat(runAsOrdinaryUser("topic", "list").output())
+                .contains("clients/java/src/main/Client.java is newer than the last build");
     }
 
     @Test
