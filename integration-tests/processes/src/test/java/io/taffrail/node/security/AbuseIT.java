@@ -47,17 +47,11 @@ class AbuseIT {
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
         List<String> options = new ArrayList<>(NodeProcess.SHORT_LIVED);
-        // This node also shows that TLS works without BoringSSL.
-        options.addAll(
-                List.of(
-                        "-Xmx128m",
-                        "-XX:+ExitOnOutOfMemoryError",
-                        "-Dio.netty.handler.ssl.noOpenSsl=true"));
+        options.addAll(List.of("-Xmx128m", "-XX:+ExitOnOutOfMemoryError"));
         node = SecuredNode.start(folder, options, "api.max.address.connections=20");
         rude = Abuse.prepare(node);
         node.createTopics("polite");
         polite = LogServiceGrpc.newBlockingStub(node.channel(node.administrator()));
-        assertThat(node.process().log()).contains("TLS is on, with the JDK");
     }
 
     @AfterAll

@@ -64,7 +64,11 @@ class CertificatesIT {
         node =
                 NodeProcess.start(
                         folder,
-                        Stream.concat(NodeProcess.SHORT_LIVED.stream(), Stream.of("-Xmx128m"))
+                        Stream.concat(
+                                        NodeProcess.SHORT_LIVED.stream(),
+                                        Stream.of(
+                                                "-Xmx128m",
+                                                "-Dio.netty.handler.ssl.noOpenSsl=true"))
                                 .toList(),
                         List.of(
                                 "tls.certificate=" + own,
@@ -89,6 +93,12 @@ class CertificatesIT {
 
     private static RudeConnection connect(SSLContext tls, HostPort address) throws IOException {
         return RudeConnection.open(tls, address.port(), InetAddress.getLoopbackAddress());
+    }
+
+    /** The other tests of this class therefore also show that TLS works without BoringSSL. */
+    @Test
+    void nodeUsesTheTlsOfTheJdk() throws IOException {
+        assertThat(node.log()).contains("TLS is on, with the JDK");
     }
 
     /** The broker registers through the API port, so it has seen the node's certificate there. */
