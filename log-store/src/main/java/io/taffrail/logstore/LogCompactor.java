@@ -63,6 +63,7 @@ public final class LogCompactor {
         private long mappedEndOffset;
         private long bytesRead;
         private long bytesWritten;
+        private long recordsDropped;
         private long tombstonesDropped;
         private long highestTombstoneDropped = -1;
 
@@ -201,6 +202,7 @@ public final class LogCompactor {
         long base = group.get(0).baseOffset();
         long before = group.stream().mapToLong(segment -> segment.summary().logBytes()).sum();
         SegmentSummary[] summary = {SegmentSummary.empty(base)};
+        long droppedBefore = pass.recordsDropped;
         boolean whole = true;
         try (LogFile file =
                 context.files().open(CompactionSwap.newFile(context, base), OpenMode.CREATE)) {
@@ -226,7 +228,12 @@ public final class LogCompactor {
         CompactionSwap swap =
                 new CompactionSwap(
                         context, group.stream().map(Segment::baseOffset).toList(), summary[0]);
-        if (!whole || (group.size() == 1 && summary[0].logBytes() == before)) {
+        // The size alone proves nothing, because fewer records can compress to as many bytes.
+        boolean unchanged =
+                group.size() == 1
+                        && summary[0].logBytes() == before
+                        && pass.recordsDropped == droppedBefore;
+        if (!whole || unchanged) {
             swap.abandon();
             return;
         }
@@ -275,11 +282,13 @@ public final class LogCompactor {
             return true;
         }
         if (offset < pass.latest.latestOffset(record.key())) {
+            pass.recordsDropped++;
             return false;
         }
         if (record.hasValue() || !tombstonesOld || offset >= pass.tombstoneEndOffset) {
             return true;
         }
+        pass.recordsDropped++;
         pass.tombstonesDropped++;
         pass.highestTombstoneDropped = Math.max(pass.highestTombstoneDropped, offset);
         return false;

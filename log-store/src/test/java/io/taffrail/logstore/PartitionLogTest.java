@@ -5,6 +5,7 @@ import static io.taffrail.logstore.TestLogs.append;
 import static io.taffrail.logstore.TestLogs.batch;
 import static io.taffrail.logstore.TestLogs.open;
 import static io.taffrail.logstore.TestLogs.read;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,6 +16,9 @@ import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.LogError;
 import io.taffrail.model.OffsetAndEpoch;
+import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -231,6 +235,29 @@ class PartitionLogTest {
             assertThat(log.offsetOfTime(1002, 120)).contains(new TimedOffset(2, 1002, 2));
             assertThat(log.offsetOfTime(1003, 120)).isEmpty();
             assertThat(log.offsetOfTime(1002, 2)).isEmpty();
+        }
+    }
+
+    /** Without its first record, this batch compresses to the same size. */
+    @Test
+    void compactionRemovesARecordEvenIfTheSegmentKeepsItsSize() throws IOException {
+        try (PartitionLog log = open(directory(), SMALL.withCompaction(Duration.ZERO))) {
+            RecordBatchBuilder small = new RecordBatchBuilder(Compression.SNAPPY);
+            for (int i = 0; i < 4; i++) {
+                small.append(1000, ("k" + i).getBytes(UTF_8), new byte[] {'v'}, List.of());
+            }
+            log.appendAsLeader(small.build(), 0);
+            append(log, 0, "k0=new", "fills a segment=" + "x".repeat(900));
+            append(log, 0, "active=" + "x".repeat(900));
+            log.advanceHighWatermark(log.logEndOffset());
+            long before = log.sizeBytes();
+
+            new LogCompactor(log, 1 << 16).run(System.currentTimeMillis(), Long.MAX_VALUE);
+
+            assertThat(log.sizeBytes()).isEqualTo(before);
+            try (LogSlice first = (LogSlice) log.read(0, Long.MAX_VALUE, 0)) {
+                assertThat(RecordBatchLayout.recordCount(first.copy(), 0)).isEqualTo(3);
+            }
         }
     }
 
