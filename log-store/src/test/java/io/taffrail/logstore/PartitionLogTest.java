@@ -262,6 +262,18 @@ class PartitionLogTest {
     }
 
     @Test
+    void reportsNoRepairOfALogThatWasEmptied() throws IOException {
+        try (PartitionLog log = open(directory(), SMALL)) {
+            append(log, 0, "a");
+            log.advanceHighWatermark(1);
+            log.advanceLogStart(1);
+        }
+        try (PartitionLog log = open(directory(), SMALL)) {
+            assertThat(log.recoveryReport().notes()).isEmpty();
+        }
+    }
+
+    @Test
     void compactionKeepsTheLastRecordOfEachKey() throws IOException {
         LogConfig config = SMALL.withCompaction(Duration.ZERO);
         try (PartitionLog log = open(directory(), config)) {

@@ -355,7 +355,10 @@ public final class LogRecovery {
         epochs.truncateFromEnd(trustedEndOffset);
         if (!EpochProof.holds(epochs, trustedSegments())) {
             epochs = scanEpochs();
-            notes.add("rebuilt leader-epochs, which did not agree with the entries");
+            // Moving the log start does not write the file, so an emptied log has old epochs there.
+            if (!trustedSegments().isEmpty()) {
+                notes.add("rebuilt leader-epochs, which did not agree with the entries");
+            }
         }
         scannedEpochs.startOffsets().forEach(epochs::found);
         if (!epochs.startOffsets().equals(before)) {
