@@ -415,7 +415,11 @@ final class TwinnedLog {
                     .isInstanceOf(IllegalArgumentException.class);
             return;
         }
-        boolean belowCompacted = newEnd < log.compactedEndOffset();
+        // A pass can end inside a segment. The producers there are rebuilt from its start.
+        boolean belowCompacted =
+                log.segments().stream()
+                        .filter(segment -> segment.baseOffset() < log.compactedEndOffset())
+                        .anyMatch(segment -> newEnd < segment.endOffset());
         assertThat(log.truncateTo(offset, reason)).isEqualTo(newEnd);
         if (offset >= twin.end) {
             return; // there was nothing to truncate
