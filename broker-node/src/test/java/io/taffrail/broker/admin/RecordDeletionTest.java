@@ -212,6 +212,13 @@ class RecordDeletionTest {
     @Test
     void aSlowFollowerFailsItsTargetBeforeTheClientsDeadline() {
         lead(1, new CompletableFuture<>());
+        // Connect first. In a new JVM that takes longer than the broker reserves for its response.
+        var unused =
+                admin.deleteRecords(
+                        DeleteRecordsRequest.newBuilder()
+                                .setValidateOnly(true)
+                                .addTargets(target(0))
+                                .build());
 
         List<DeleteRecordsResult> results =
                 admin.withDeadlineAfter(5, TimeUnit.SECONDS)
