@@ -59,6 +59,8 @@ public final class RudeConnection implements AutoCloseable {
     private void greet() throws IOException {
         SSLParameters parameters = socket.getSSLParameters();
         parameters.setApplicationProtocols(new String[] {"h2"});
+        // Tests run without the second compiler. The JDK's AES-GCM is then five times slower.
+        parameters.setCipherSuites(new String[] {"TLS_CHACHA20_POLY1305_SHA256"});
         socket.setSSLParameters(parameters);
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(25_000);
