@@ -118,15 +118,16 @@ final class MemberUpkeep implements Runnable {
      * leader, and on the leader those that do not answer it.
      */
     private void lookForASuccessor() {
+        if (!member.isLeader() && member.hasLeader()) {
+            return;
+        }
         Map<Integer, HostPort> others = new TreeMap<>(member.apiAddresses());
         for (QuorumMember each : member.members()) { // only this member, unless it leads
             if (each.sinceContactMs().orElse(0) < SILENT_MS) {
                 others.remove(each.name().nodeId());
             }
         }
-        if (member.isLeader() || !member.hasLeader()) {
-            successors.look(others.values(), clock.nanoTime());
-        }
+        successors.look(others.values(), clock.nanoTime());
     }
 
     private void lookForALeader() {
