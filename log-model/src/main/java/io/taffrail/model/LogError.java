@@ -189,8 +189,8 @@ public enum LogError {
     /** The request breaks a rule of the API, and the message names the field. Fix the client. */
     INVALID_ARGUMENT(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false),
     /**
-     * Something other than a topic does not exist. Clients get this only from older nodes, which
-     * give no reason.
+     * A broker, controller or data directory does not exist. Clients get this only from older
+     * nodes, which give no reason.
      */
     NOT_FOUND(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
     /**

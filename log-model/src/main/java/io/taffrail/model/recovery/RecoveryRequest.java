@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
  * so the nodes need no connection.
  *
  * @param survivors reports on all nodes that take part, ordered by node id
- * @param withoutRetention whether all topics keep their records, whatever their retention was
+ * @param withoutRetention whether retention is switched off for all topics
  */
 public record RecoveryRequest(List<Survivor> survivors, boolean withoutRetention) {
     /**
