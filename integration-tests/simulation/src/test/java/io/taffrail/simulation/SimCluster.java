@@ -174,6 +174,11 @@ public final class SimCluster {
      * the cluster does not recover.
      */
     public void healAndSettle() {
+        healAndSettle(() -> false);
+    }
+
+    /** Does the same, but waits for nothing once {@code enough} holds. */
+    void healAndSettle(BooleanSupplier enough) {
         world.note("everything heals");
         world.network().mendAll();
         nodes().forEach(SimNode::resume);
@@ -183,16 +188,22 @@ public final class SimCluster {
         group.ifPresent(SimGroup::heal);
         clients.stopProducing();
         table.stop();
-        settle("all that was sent is answered", () -> clients.allAnswered() && table.isIdle());
-        settle("no operator is at work", () -> topicCycle.isIdle() && farewell.isIdle());
-        settle("every partition has its leader and all of its replicas", this::isWhole);
-        settle("every flipped bit is found and mended", () -> copies.stillFlipped().isEmpty());
-        settle("every partition is whole again", this::isWhole);
+        settle(
+                "all that was sent is answered",
+                () -> clients.allAnswered() && table.isIdle(),
+                enough);
+        settle("no operator is at work", () -> topicCycle.isIdle() && farewell.isIdle(), enough);
+        settle("every partition has its leader and all of its replicas", this::isWhole, enough);
+        settle(
+                "every flipped bit is found and mended",
+                () -> copies.stillFlipped().isEmpty(),
+                enough);
+        settle("every partition is whole again", this::isWhole, enough);
         group.ifPresent(this::settle);
         invariants.checkLogs(image(), entry -> !table.holds(entry), brokers);
         table.check(image());
         clients.readAnew(TOPIC);
-        settle("all that was acknowledged can be read", clients::allRead);
+        settle("all that was acknowledged can be read", clients::allRead, enough);
     }
 
     /** Checks invariant 6 of docs/groups.md. */
@@ -209,8 +220,8 @@ public final class SimCluster {
         return !runUntil(() -> idle.invariants().log().size() > batches, GROUP_IDLES);
     }
 
-    private void settle(String what, BooleanSupplier condition) {
-        if (!runUntil(condition, SETTLE_AT_MOST)) {
+    private void settle(String what, BooleanSupplier condition, BooleanSupplier enough) {
+        if (!runUntil(() -> enough.getAsBoolean() || condition.getAsBoolean(), SETTLE_AT_MOST)) {
             image().forEachPartition(entry -> world.note(entry.toString()));
             world.failed("stuck", new IllegalStateException("not so after the healing: " + what));
         }

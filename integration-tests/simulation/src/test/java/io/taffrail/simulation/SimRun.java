@@ -40,7 +40,7 @@ record SimRun(
                 done = cluster.disturb(faults, time, () -> isConvicted(bug, cluster)).done();
                 if (!isConvicted(bug, cluster)) {
                     settled = true;
-                    cluster.healAndSettle();
+                    cluster.healAndSettle(() -> isConvicted(bug, cluster));
                 }
             } catch (RuntimeException e) {
                 StringWriter where = new StringWriter();
@@ -48,7 +48,7 @@ record SimRun(
                 wrong.add("the run itself failed: " + where);
             }
             wrong.addAll(cluster.anomalies());
-            if (settled) {
+            if (settled && !isConvicted(bug, cluster)) {
                 wrong.addAll(cluster.clients().history().lost());
             }
             wrong.addAll(bugs.bugs());
