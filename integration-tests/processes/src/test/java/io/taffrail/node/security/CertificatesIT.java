@@ -150,14 +150,10 @@ class CertificatesIT {
 
     @Test
     void raftRefusesTheResumedSessionOfAnExpiredCertificate() throws Exception {
+        // The first handshake loads the classes of TLS, which can outlast the brief certificate.
+        connect(nodeUntil(Instant.now().plusSeconds(3600)), raft).close();
         Instant expiry = Instant.ofEpochSecond(Instant.now().getEpochSecond() + 4);
-        Path file =
-                Issued.named("node").until(expiry).by(authority).write(folder.resolve("brief.pem"));
-        SSLContext sessions =
-                SecuredNode.tls(
-                        Credentials.NONE
-                                .withCa(folder.resolve("ca.pem"))
-                                .withCertificate(file, file));
+        SSLContext sessions = nodeUntil(expiry);
         connect(sessions, raft).close();
 
         Deadline.await(
@@ -165,6 +161,13 @@ class CertificatesIT {
 
         assertThatThrownBy(() -> connect(sessions, raft).close()).isInstanceOf(IOException.class);
         Deadline.await("the refusal is logged", () -> node.log().contains("CN=node expired at"));
+    }
+
+    private static SSLContext nodeUntil(Instant expiry) throws Exception {
+        Path file =
+                Issued.named("node").until(expiry).by(authority).write(folder.resolve("brief.pem"));
+        return SecuredNode.tls(
+                Credentials.NONE.withCa(folder.resolve("ca.pem")).withCertificate(file, file));
     }
 
     @Test
