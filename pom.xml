@@ -105,7 +105,7 @@
     <!-- Test JVMs of a module. Each costs its own warm-up, so only modules that others wait for, or whose tests wait, have more. -->
     <test.forks>1</test.forks>
     <!-- Chooses the slices of long tests and the seeds of all properties (BuildSlice). Empty: a random one. -->
-    <test.slice>1</test.slice>
+    <test.slice>3</test.slice>
     <test.excluded.groups>fuzz,soak</test.excluded.groups>
     <test.groups></test.groups>
   </properties>
