@@ -29,6 +29,7 @@ final class Bench implements AutoCloseable {
     private final List<NodeAddresses> addresses;
     private final List<Process> nodes = new ArrayList<>();
     private Client client; // null before the start
+    private Path folder; // null before the start
     private double startMs;
     private int names;
 
@@ -47,6 +48,7 @@ final class Bench implements AutoCloseable {
 
     /** Starts the nodes, and waits until a record is acknowledged. */
     void start(Path folder) throws Exception {
+        this.folder = folder;
         List<ProcessBuilder> commands = new ArrayList<>();
         for (int id = 0; id < addresses.size(); id++) {
             Path home = Files.createDirectories(folder.resolve("node-" + id));
@@ -160,6 +162,15 @@ final class Bench implements AutoCloseable {
 
     private static double cpuSeconds(ProcessHandle process) {
         return process.info().totalCpuDuration().orElseThrow().toNanos() / 1e9;
+    }
+
+    int nodeCount() {
+        return nodes.size();
+    }
+
+    /** Returns what has been written to the nodes' disk so far, by any process. */
+    DiskWrites diskWrites() throws IOException, InterruptedException {
+        return DiskWrites.to(folder);
     }
 
     /** Returns the resident memory of all nodes. */

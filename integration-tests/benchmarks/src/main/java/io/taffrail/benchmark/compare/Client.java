@@ -21,6 +21,9 @@ interface Client extends AutoCloseable {
          */
         void send(int partition, byte[] value, Consumer<Throwable> done);
 
+        /** Sends a record to the partition of its key. */
+        void send(byte[] key, byte[] value, Consumer<Throwable> done);
+
         void flush();
 
         @Override
@@ -60,6 +63,9 @@ interface Client extends AutoCloseable {
 
     /** Returns a reader of partition 0, from its start. */
     Reader reader(String topic);
+
+    /** Returns the only member of a new group. It commits automatically, as it does by default. */
+    Reader groupReader(String group, String topic);
 
     Member member(String group, String topic);
 

@@ -113,7 +113,7 @@ public final class Compare implements Callable<Integer> {
                                 done),
                 Product.TAFFRAIL.settings(),
                 Product.KAFKA.settings(),
-                "Both: acks=all, idempotent; 1000-byte records, 256 KB batches and 5 ms linger unless a workload says otherwise; 16 KB batches with 1,000 partitions; 16 KB and no linger at the tail");
+                "Both: acks=all, idempotent; 1000-byte records, 256 KB batches and 5 ms linger unless a workload says otherwise; 16 KB batches with 1,000 partitions; 16 KB and no linger at the tail; 128 KB batches with keys");
     }
 
     private void write(Report report) throws IOException {

@@ -17,6 +17,8 @@ enum Figure {
     TIME_MS("ms"),
     READ_PAUSE_MS("longest pause in reading, ms"),
     CORE_PERCENT("% of a core"),
+    DISK_WRITES("disk writes/s of a node"),
+    DISK_BYTES("bytes that a node writes for each byte"),
     RSS_MB("RSS of brokers, MB");
 
     final String unit;

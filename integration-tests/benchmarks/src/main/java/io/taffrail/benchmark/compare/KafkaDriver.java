@@ -27,13 +27,11 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** Client of Kafka. */
 final class KafkaDriver implements Client {
     static final Map<String, Object> CONSUMER =
-            Map.of(
-                    "max.poll.records",
-                    POLL_RECORDS,
-                    "auto.offset.reset",
-                    "earliest",
-                    "enable.auto.commit",
-                    false);
+            Map.of("max.poll.records", POLL_RECORDS, "auto.offset.reset", "earliest");
+
+    /** Lets the system size the sockets' buffers, as it does for Taffrail. */
+    static final Map<String, Object> SOCKETS =
+            Map.of("send.buffer.bytes", -1, "receive.buffer.bytes", -1);
 
     private final String bootstrap;
     private final Admin admin;
@@ -45,6 +43,7 @@ final class KafkaDriver implements Client {
 
     private Map<String, Object> settings(Map<String, Object> more) {
         Map<String, Object> all = new HashMap<>(more);
+        all.putAll(SOCKETS);
         all.put("bootstrap.servers", bootstrap);
         return all;
     }
@@ -71,16 +70,27 @@ final class KafkaDriver implements Client {
                         "linger.ms",
                         load.lingerMs(),
                         "compression.type",
-                        load.zstd() ? "zstd" : "none");
+                        load.zstd() ? "zstd" : "none",
+                        "buffer.memory",
+                        bufferBytes(load));
         KafkaProducer<byte[], byte[]> producer =
                 new KafkaProducer<>(
                         settings(own), new ByteArraySerializer(), new ByteArraySerializer());
         return new Writer() {
             @Override
             public void send(int partition, byte[] value, Consumer<Throwable> done) {
+                send(new ProducerRecord<>(topic, partition, null, value), done);
+            }
+
+            @Override
+            public void send(byte[] key, byte[] value, Consumer<Throwable> done) {
+                send(new ProducerRecord<>(topic, key, value), done);
+            }
+
+            private void send(ProducerRecord<byte[], byte[]> record, Consumer<Throwable> done) {
                 var unused =
                         producer.send(
-                                new ProducerRecord<>(topic, partition, null, value),
+                                record,
                                 done == null ? null : (where, failure) -> done.accept(failure));
             }
 
@@ -96,6 +106,14 @@ final class KafkaDriver implements Client {
         };
     }
 
+    /**
+     * Returns a buffer with room for four batches of each partition, and at least the default. Each
+     * batch takes its whole size there, so a smaller buffer makes the producer wait at any rate.
+     */
+    private static long bufferBytes(Load load) {
+        return Math.max(32 << 20, 4L * load.partitions() * load.batchBytes());
+    }
+
     @Override
     public Reader reader(String topic) {
         Polling reader = new Polling(settings(CONSUMER));
@@ -104,18 +122,24 @@ final class KafkaDriver implements Client {
     }
 
     @Override
+    public Reader groupReader(String group, String topic) {
+        return subscribed(group, topic, true);
+    }
+
+    @Override
     public Member member(String group, String topic) {
-        return subscribed(group, topic);
+        return subscribed(group, topic, false);
     }
 
     @Override
     public Committer committer(String group, String topic) {
-        return subscribed(group, topic);
+        return subscribed(group, topic, false);
     }
 
-    private Polling subscribed(String group, String topic) {
+    private Polling subscribed(String group, String topic, boolean autoCommit) {
         Map<String, Object> settings = settings(CONSUMER);
         settings.put("group.id", group);
+        settings.put("enable.auto.commit", autoCommit);
         Polling member = new Polling(settings);
         member.consumer.subscribe(List.of(topic));
         return member;

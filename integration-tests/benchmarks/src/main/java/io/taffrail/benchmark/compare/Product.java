@@ -55,6 +55,7 @@ enum Product {
                 throws IOException, InterruptedException {
             List<String> settings = new ArrayList<>(KAFKA_SETTINGS);
             settings.add("node.id=" + id);
+            settings.add("offsets.topic.replication.factor=" + all.size());
             settings.add("log.dirs=" + folder.resolve("data"));
             settings.add(
                     "listeners=PLAINTEXT://%s,CONTROLLER://%s"
@@ -84,11 +85,12 @@ enum Product {
 
         @Override
         String settings() {
-            return "Kafka (%s): %s; %s; consumers %s"
+            return "Kafka (%s): %s; %s; clients %s; consumers %s; producers have room for four batches of each partition"
                     .formatted(
                             Path.of(System.getProperty(KAFKA_JARS)).getFileName(),
                             String.join(" ", KAFKA_JVM),
                             String.join(", ", KAFKA_SETTINGS),
+                            new TreeMap<>(KafkaDriver.SOCKETS),
                             new TreeMap<>(KafkaDriver.CONSUMER));
         }
     };
@@ -111,13 +113,19 @@ enum Product {
                     "-XX:InitiatingHeapOccupancyPercent=35",
                     "-XX:+ExplicitGCInvokesConcurrent");
 
-    /** The delays are short so that deleted topics do not fill the disk. */
+    /**
+     * The delays are short so that deleted topics do not fill the disk. The system sizes the
+     * buffers of sockets, as it does for Taffrail.
+     */
     private static final List<String> KAFKA_SETTINGS =
             List.of(
                     "process.roles=broker,controller",
                     "auto.create.topics.enable=false",
                     "log.segment.delete.delay.ms=100",
-                    "log.initial.task.delay.ms=100");
+                    "log.initial.task.delay.ms=100",
+                    "socket.send.buffer.bytes=-1",
+                    "socket.receive.buffer.bytes=-1",
+                    "replica.socket.receive.buffer.bytes=-1");
 
     abstract Client connect(String bootstrap);
 

@@ -76,7 +76,16 @@ final class TaffrailDriver implements Client {
         return new Writer() {
             @Override
             public void send(int partition, byte[] value, Consumer<Throwable> done) {
-                var sent = producer.send(ProducerRecord.of(topic, value).withPartition(partition));
+                send(ProducerRecord.of(topic, value).withPartition(partition), done);
+            }
+
+            @Override
+            public void send(byte[] key, byte[] value, Consumer<Throwable> done) {
+                send(ProducerRecord.of(topic, key, value), done);
+            }
+
+            private void send(ProducerRecord record, Consumer<Throwable> done) {
+                var sent = producer.send(record);
                 if (done != null) {
                     var unused = sent.whenComplete((where, failure) -> done.accept(failure));
                 }
@@ -120,12 +129,17 @@ final class TaffrailDriver implements Client {
     }
 
     @Override
+    public Reader groupReader(String group, String topic) {
+        return member(group, topic, GroupConsumerSettings.defaults());
+    }
+
+    @Override
     public Member member(String group, String topic) {
-        GroupConsumer consumer =
-                client.newGroupConsumer(
-                        group,
-                        List.of(topic),
-                        GroupConsumerSettings.defaults().withAutoCommit(false));
+        return member(group, topic, GroupConsumerSettings.defaults().withAutoCommit(false));
+    }
+
+    private Member member(String group, String topic, GroupConsumerSettings settings) {
+        GroupConsumer consumer = client.newGroupConsumer(group, List.of(topic), settings);
         return new Member() {
             @Override
             public int poll(ObjIntConsumer<byte[]> receiver) {

@@ -28,6 +28,12 @@ enum Workload {
     RF3(Suite.THREE, "RF 3, produce"),
     RF3_FSYNC(Suite.THREE, "RF 3, produce, fsync"),
     RF3_LATENCY(Suite.THREE, "RF 3, tail at 1,000 records/s, fsync"),
+    KEYED_100(Suite.KEYED, "100 partitions, top rate"),
+    KEYED_100_STEADY(Suite.KEYED, "100 partitions at 5 MB/s"),
+    KEYED_1000(Suite.KEYED, "1,000 partitions, top rate"),
+    RF3_KEYED_100(Suite.KEYED_THREE, "RF 3, 100 partitions, top rate"),
+    RF3_KEYED_100_STEADY(Suite.KEYED_THREE, "RF 3, 100 partitions at 5 MB/s"),
+    RF3_KEYED_1000(Suite.KEYED_THREE, "RF 3, 1,000 partitions, top rate"),
     IDLE(Suite.REST, "idle"),
     IDLE_10000(Suite.REST, "idle, 10,000 partitions"),
     GROUP_COMMITS(Suite.GROUPS, "1,000 members in 100 groups commit"),
@@ -40,6 +46,8 @@ enum Workload {
     enum Suite {
         ONE(1),
         THREE(3),
+        KEYED(1),
+        KEYED_THREE(3),
         REST(1),
         GROUPS(3);
 
@@ -85,6 +93,11 @@ enum Workload {
             case LATENCY, RF3_LATENCY -> new Tail(bench).measure(1_000);
             case PRODUCE_1000_PARTITIONS ->
                     new Throughput(bench, Load.SMALL_BATCHES.withPartitions(1_000)).produce();
+            case KEYED_100, RF3_KEYED_100 -> new Keyed(bench, Load.KEYED).topRate();
+            case KEYED_100_STEADY, RF3_KEYED_100_STEADY ->
+                    new Keyed(bench, Load.KEYED).steady(5_000);
+            case KEYED_1000, RF3_KEYED_1000 ->
+                    new Keyed(bench, Load.KEYED.withPartitions(1_000)).topRate();
             case IDLE -> idle(bench, 1);
             case IDLE_10000 -> idle(bench, 1_000);
             case GROUP_COMMITS -> new Groups(bench).commits();
