@@ -6,17 +6,19 @@ import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
 import io.taffrail.logstore.segment.SegmentContext;
 import java.io.IOException;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Facts about a log that are stored beside its entries: recovery point, log start, high watermark,
- * tombstone horizon and how far compaction got. They are held in memory and in the files {@code
- * checkpoint} and {@code fsynced-end}. A claim about the disk is written only once it is true.
- * Before entries are removed, the claims about them are lowered.
+ * tombstone horizon, how far compaction got, and the journal key. They are held in memory and in
+ * the files {@code checkpoint} and {@code fsynced-end}. A claim about the disk is written only once
+ * it is true. Before entries are removed, the claims about them are lowered.
  *
  * <p>Any thread may read. Changes need the log's lock, except that a round of fsync changes the
- * recovery point and {@code fsynced-end} without it, and that the high watermark rises without it.
+ * recovery point, the journal key and {@code fsynced-end} without it, and that the high watermark
+ * rises without it.
  */
 final class LogClaims {
     private static final Logger LOG = LoggerFactory.getLogger(LogClaims.class);
@@ -30,6 +32,10 @@ final class LogClaims {
     private volatile long tombstoneHorizon;
     private volatile long compactedEndOffset;
 
+    // As they are in the file
+    private volatile long journalKey = Checkpoint.NO_JOURNAL_KEY;
+    private volatile long storedRecoveryPoint;
+
     LogClaims(
             SegmentContext context,
             Checkpoint checkpoint,
@@ -38,6 +44,7 @@ final class LogClaims {
         this.context = context;
         this.fsyncedEnd = fsyncedEnd;
         this.recoveryPoint = checkpoint.recoveryPoint();
+        this.storedRecoveryPoint = checkpoint.recoveryPoint();
         this.logStartOffset = checkpoint.logStartOffset();
         this.highWatermark =
                 Math.max(
@@ -63,6 +70,22 @@ final class LogClaims {
         return compactedEndOffset;
     }
 
+    /** Returns the key for this log's records in the journal, if it has one. */
+    OptionalLong journalKey() {
+        long key = journalKey;
+        return key == Checkpoint.NO_JOURNAL_KEY ? OptionalLong.empty() : OptionalLong.of(key);
+    }
+
+    /** Returns the offset below which a replay of the journal would change no segment. */
+    long replayStartOffset() {
+        return journalKey == Checkpoint.NO_JOURNAL_KEY ? Long.MAX_VALUE : storedRecoveryPoint;
+    }
+
+    /** Sets the journal key durably. The log stays without one if there is no room for it. */
+    synchronized void takeJournalKey(long key) throws IOException {
+        ifThereIsRoom(() -> write(logStartOffset, key));
+    }
+
     void raiseHighWatermark(long offset) {
         highWatermark = Math.max(highWatermark, offset);
     }
@@ -72,7 +95,7 @@ final class LogClaims {
      * was and the call may be repeated.
      */
     synchronized void raiseLogStart(long offset) throws IOException {
-        write(offset);
+        write(offset, journalKey);
         logStartOffset = offset;
     }
 
@@ -136,13 +159,14 @@ final class LogClaims {
 
     /**
      * Lowers all claims to {@code endOffset}, before the log is truncated there. Otherwise the next
-     * opening would report the truncated records as lost. Durable when it returns.
+     * opening would report the truncated records as lost. Also drops the journal key, because a
+     * replay would bring them back. The caller has forced the log. Durable when it returns.
      */
-    void lowerTo(long endOffset) throws IOException {
+    synchronized void lowerTo(long endOffset) throws IOException {
         highWatermark = Math.min(highWatermark, endOffset);
         compactedEndOffset = Math.min(compactedEndOffset, endOffset);
         recoveryPoint = Math.min(recoveryPoint, endOffset);
-        write();
+        write(logStartOffset, Checkpoint.NO_JOURNAL_KEY);
         fsyncedEnd.lower(endOffset);
     }
 
@@ -160,26 +184,30 @@ final class LogClaims {
         write();
     }
 
-    private void write() throws IOException {
-        write(logStartOffset);
+    private synchronized void write() throws IOException {
+        write(logStartOffset, journalKey);
     }
 
     /**
      * Writes the checkpoint. One thread at a time, because a second writer could leave older values
      * in the file.
      */
-    private synchronized void write(long newLogStart) throws IOException {
+    private synchronized void write(long newLogStart, long newJournalKey) throws IOException {
         // Do not write a high watermark above the recovery point. The records between them may not
         // be on this disk, and after a power failure they would look like lost records.
-        long committed = Math.min(highWatermark, recoveryPoint);
+        long forced = recoveryPoint;
+        long committed = Math.min(highWatermark, forced);
         new Checkpoint(
                         context.partition(),
-                        recoveryPoint,
+                        forced,
                         newLogStart,
                         committed,
                         tombstoneHorizon,
-                        compactedEndOffset)
+                        compactedEndOffset,
+                        newJournalKey)
                 .write(context.files(), context.directory());
+        storedRecoveryPoint = forced;
+        journalKey = newJournalKey;
     }
 
     /**
@@ -188,7 +216,7 @@ final class LogClaims {
      */
     void closeAt(long endOffset) throws IOException {
         recoveryPoint = endOffset;
-        write();
+        write(logStartOffset, Checkpoint.NO_JOURNAL_KEY);
         close();
     }
 

@@ -2,8 +2,10 @@
 package io.taffrail.logstore;
 
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.Clock;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
@@ -12,6 +14,7 @@ import java.util.concurrent.Executor;
  * @param flusher runs rounds of fsync; each one blocks a thread for as long as the disk takes
  * @param reserve space that appends leave free on the disk
  * @param producers limit of the idempotent producers that the logs remember
+ * @param journal journal that makes small appends durable; without one, each log has its own fsyncs
  */
 public record LogEnvironment(
         FileSystem files,
@@ -19,8 +22,20 @@ public record LogEnvironment(
         Executor flusher,
         DiskReserve reserve,
         LogListener listener,
-        ProducerLimit producers) {
-    /** Creates an environment whose limit of producers follows the heap. */
+        ProducerLimit producers,
+        Optional<Journal> journal) {
+    /** Creates an environment without a journal. */
+    public LogEnvironment(
+            FileSystem files,
+            Clock clock,
+            Executor flusher,
+            DiskReserve reserve,
+            LogListener listener,
+            ProducerLimit producers) {
+        this(files, clock, flusher, reserve, listener, producers, Optional.empty());
+    }
+
+    /** Creates an environment without a journal, whose limit of producers follows the heap. */
     public LogEnvironment(
             FileSystem files,
             Clock clock,

@@ -77,6 +77,7 @@ final class LogSegments {
      * Files that one round of fsync must force to make everything below {@code endOffset} durable.
      * They stay open until {@link #release}.
      *
+     * @param activeBytes size of the active segment at {@code endOffset}
      * @param directory whether a file was created since the last round, so that the directory must
      *     be forced
      */
@@ -84,6 +85,7 @@ final class LogSegments {
             LogSegments segments,
             List<Segment> closed,
             Segment active,
+            long activeBytes,
             boolean directory,
             long endOffset) {
         void force() throws IOException {
@@ -123,7 +125,14 @@ final class LogSegments {
     Round beginRound() throws IOException {
         Segment active = active();
         active.acquire();
-        Round round = new Round(this, unforced, active, directoryUnforced, active.endOffset());
+        Round round =
+                new Round(
+                        this,
+                        unforced,
+                        active,
+                        active.summary().logBytes(),
+                        directoryUnforced,
+                        active.endOffset());
         unforced = new ArrayList<>();
         directoryUnforced = false;
         return round;

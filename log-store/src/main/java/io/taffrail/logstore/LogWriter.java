@@ -13,9 +13,11 @@ import io.taffrail.model.OffsetAndEpoch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * Appends entries under the log's lock: assigns offsets, begins leader epochs, rolls segments,
@@ -29,21 +31,27 @@ final class LogWriter {
     private final Path directory;
     private final LogSegments segments;
     private final LeaderEpochs epochs;
+    private final Consumer<ByteBuffer[]> onWritten;
     private volatile ProducerStates producers; // expiry does not take the log's lock
 
+    /**
+     * @param onWritten receives the bytes of each append, once they are in the active segment
+     */
     LogWriter(
             LogEnvironment environment,
             LogConfig config,
             Path directory,
             LogSegments segments,
             LeaderEpochs epochs,
-            ProducerStates producers) {
+            ProducerStates producers,
+            Consumer<ByteBuffer[]> onWritten) {
         this.environment = environment;
         this.config = config;
         this.directory = directory;
         this.segments = segments;
         this.epochs = epochs;
         this.producers = producers;
+        this.onWritten = onWritten;
     }
 
     void reconfigure(LogConfig changed) {
@@ -170,8 +178,10 @@ final class LogWriter {
 
     private void write(ByteBuffer[] bytes, List<Segment.EntryHeader> headers) throws IOException {
         Segment active = segments.active();
+        ByteBuffer[] consumed = new ByteBuffer[bytes.length];
+        Arrays.setAll(consumed, index -> bytes[index].duplicate());
         try {
-            active.append(bytes, headers);
+            active.append(consumed, headers);
         } catch (DiskFullException e) {
             active.discardUnfinishedWrite();
             throw e;
@@ -179,6 +189,7 @@ final class LogWriter {
         for (Segment.EntryHeader header : headers) {
             producers.stored(header.buffer(), header.at());
         }
+        onWritten.accept(bytes);
     }
 
     private void rollIfDue(long bytes, long endOffset) throws IOException {

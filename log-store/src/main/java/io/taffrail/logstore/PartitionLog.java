@@ -4,6 +4,7 @@ package io.taffrail.logstore;
 import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
+import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.Checkpoint;
@@ -26,6 +27,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -60,6 +62,7 @@ public final class PartitionLog implements AutoCloseable {
     private final LogReader reader;
     private final Slices slices;
     private final GroupCommit groupCommit;
+    private final Optional<JournalCopies> copies;
     private final IoTimer forcing;
 
     /** Held inside the lock while the log end falls, so the high watermark cannot pass it. */
@@ -86,8 +89,8 @@ public final class PartitionLog implements AutoCloseable {
      *     (P3)
      * @throws io.taffrail.logstore.recovery.NewerFormatException if it holds entries in a newer
      *     format
-     * @throws IOException if the directory belongs to another partition, or cannot be read or
-     *     written
+     * @throws IOException if the directory belongs to another partition, needs the replay of a
+     *     journal, or cannot be read or written
      */
     public static PartitionLog open(
             LogEnvironment environment,
@@ -111,7 +114,8 @@ public final class PartitionLog implements AutoCloseable {
                         config.timestampType(),
                         config.indexIntervalBytes(),
                         environment.producers().max());
-        RecoveredLog recovered = LogRecovery.run(context, config.flush(), cleanEndOffset);
+        boolean replayed = environment.journal().filter(Journal::isReplayed).isPresent();
+        RecoveredLog recovered = LogRecovery.run(context, config.flush(), cleanEndOffset, replayed);
         recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
         return new PartitionLog(environment, files, context, config, recovered);
     }
@@ -143,7 +147,8 @@ public final class PartitionLog implements AutoCloseable {
                         context.directory(),
                         segments,
                         epochs,
-                        recovered.producers());
+                        recovered.producers(),
+                        this::copyToJournal);
         this.slices = new Slices(environment.clock());
         this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
@@ -154,6 +159,16 @@ public final class PartitionLog implements AutoCloseable {
                         new FlushOutcome(),
                         environment.clock(),
                         logEndOffset());
+        this.copies =
+                environment
+                        .journal()
+                        .map(
+                                journal ->
+                                        new JournalCopies(
+                                                journal,
+                                                context.partition(),
+                                                groupCommit,
+                                                this::reportDurableEnd));
         this.guard =
                 new LogGuard(
                         context.directory(),
@@ -217,12 +232,15 @@ public final class PartitionLog implements AutoCloseable {
 
     /**
      * Returns the offset below which this replica may acknowledge all records. With {@code
-     * flush=commit} they were forced. With {@code flush=os} this is the log end.
+     * flush=commit} they were forced, in their segments or in the journal. With {@code flush=os}
+     * this is the log end.
      */
     public long durableEndOffset() {
-        return config.flush() == FlushPolicy.COMMIT
-                ? groupCommit.durableEndOffset()
-                : logEndOffset();
+        if (config.flush() == FlushPolicy.OS) {
+            return logEndOffset();
+        }
+        long copied = copies.isPresent() ? copies.get().durableEndOffset() : 0;
+        return Math.max(copied, groupCommit.durableEndOffset());
     }
 
     /**
@@ -366,6 +384,13 @@ public final class PartitionLog implements AutoCloseable {
         return changing(() -> writer.append(append, from, epochBefore));
     }
 
+    private void copyToJournal(ByteBuffer[] appended) {
+        OptionalLong key = claims.journalKey();
+        if (key.isPresent() && config.flush() == FlushPolicy.COMMIT) {
+            copies.orElseThrow().copy(segments.active(), appended, key.getAsLong());
+        }
+    }
+
     /** Closes the active segment if it is older than {@code segment.ms}. Call this regularly. */
     public void rollIfTooOld() throws IOException {
         changingInUpkeep(writer::rollIfTooOld);
@@ -391,9 +416,11 @@ public final class PartitionLog implements AutoCloseable {
         if (config.flush() == FlushPolicy.OS) {
             return CompletableFuture.completedFuture(null);
         }
-        return endOffset > logEndOffset()
-                ? CompletableFuture.failedFuture(cutBelow(endOffset))
-                : groupCommit.whenDurable(endOffset);
+        if (endOffset > logEndOffset()) {
+            return CompletableFuture.failedFuture(cutBelow(endOffset));
+        }
+        return copies.flatMap(copied -> copied.whenDurable(endOffset))
+                .orElseGet(() -> groupCommit.whenDurable(endOffset));
     }
 
     /**
@@ -401,7 +428,7 @@ public final class PartitionLog implements AutoCloseable {
      * thread runs an fsync, the calling thread does.
      */
     public void awaitDurable(long endOffset) throws IOException {
-        if (config.flush() == FlushPolicy.COMMIT) {
+        if (config.flush() == FlushPolicy.COMMIT && endOffset > durableEndOffset()) {
             if (endOffset > logEndOffset()) {
                 // Do not wait: rounds of fsync would repeat forever and never get there.
                 throw cutBelow(endOffset);
@@ -419,7 +446,7 @@ public final class PartitionLog implements AutoCloseable {
                         + endOffset);
     }
 
-    /** Forces everything, even with {@code flush=os}. Blocks. */
+    /** Forces all segments, even with {@code flush=os} or copies in the journal. Blocks. */
     public void flush() throws IOException {
         groupCommit.awaitDurable(logEndOffset());
     }
@@ -454,7 +481,30 @@ public final class PartitionLog implements AutoCloseable {
         if (!round.closed().isEmpty()) {
             claims.raiseRecoveryPoint(round.endOffset());
         }
+        if (copies.isPresent()) {
+            joinJournal();
+            copies.get().forced(round.active(), round.activeBytes());
+        }
         return round.endOffset();
+    }
+
+    /** Takes a journal key in a round, because that waits for the disk and for no truncation. */
+    private void joinJournal() throws IOException {
+        Journal journal = environment.journal().orElseThrow();
+        if (claims.journalKey().isEmpty()
+                && config.flush() == FlushPolicy.COMMIT
+                && journal.isRunning()) {
+            forcing.begin();
+            try {
+                claims.takeJournalKey(journal.newKey());
+            } finally {
+                forcing.end();
+            }
+        }
+    }
+
+    private void reportDurableEnd() {
+        environment.listener().durableEndAdvanced(this, durableEndOffset());
     }
 
     private void postpone(LogSegments.Round round) throws IOException {
@@ -470,7 +520,7 @@ public final class PartitionLog implements AutoCloseable {
     private final class FlushOutcome implements GroupCommit.Outcome {
         @Override
         public void durable(long endOffset) {
-            environment.listener().durableEndAdvanced(PartitionLog.this, durableEndOffset());
+            reportDurableEnd();
         }
 
         @Override
@@ -509,9 +559,9 @@ public final class PartitionLog implements AutoCloseable {
      * it.
      */
     public void reportSlowIo(Duration threshold) {
-        Duration write = guard.changeDuration();
-        Duration fsync = forcing.outstanding();
-        Duration longest = write.compareTo(fsync) > 0 ? write : fsync;
+        Duration copy = copies.map(JournalCopies::outstanding).orElse(Duration.ZERO);
+        Duration longest =
+                Collections.max(List.of(guard.changeDuration(), forcing.outstanding(), copy));
         if (longest.compareTo(threshold) >= 0) {
             environment.listener().ioSlow(this, longest);
         }
@@ -739,6 +789,7 @@ public final class PartitionLog implements AutoCloseable {
                 offset,
                 floor,
                 newEndOffset -> {
+                    copies.ifPresent(copied -> copied.cutTo(newEndOffset));
                     groupCommit.cutTo(newEndOffset);
                     claims.lowerTo(newEndOffset);
                 });
@@ -771,6 +822,10 @@ public final class PartitionLog implements AutoCloseable {
 
     private void restartAt(RestartPoint leader, ProducerStates restarted) throws IOException {
         long offset = leader.offset();
+        if (claims.journalKey().isPresent()) {
+            segments.forceAll(); // without the key, a power failure would leave holes
+            copies.orElseThrow().cutTo(logStartOffset());
+        }
         claims.lowerTo(logStartOffset());
         groupCommit.cutTo(logStartOffset());
         segments.deleteAll(offset, restarted);
@@ -805,11 +860,15 @@ public final class PartitionLog implements AutoCloseable {
         return context;
     }
 
-    /** Returns the closed segments that lie wholly below the high watermark. */
+    /**
+     * Returns the closed segments that lie wholly below the high watermark. Leaves out those that a
+     * replay of the journal would write to, because compaction moves their entries.
+     */
     List<Segment> compactableSegments() {
         List<Segment> all = segments.current();
+        long endOffset = Math.min(highWatermark(), claims.replayStartOffset());
         return all.subList(0, all.size() - 1).stream()
-                .filter(segment -> segment.endOffset() <= highWatermark())
+                .filter(segment -> segment.endOffset() <= endOffset)
                 .toList();
     }
 
@@ -887,7 +946,24 @@ public final class PartitionLog implements AutoCloseable {
         } finally {
             guard.unlock();
         }
-        groupCommit.fail(new IOException(context.directory() + " was closed"));
+        IOException closed = new IOException(context.directory() + " was closed");
+        groupCommit.fail(closed);
+        copies.ifPresent(copied -> copied.fail(closed));
+    }
+
+    /**
+     * Closes the files like {@link #abandon}, for a log that will be deleted. The journal need not
+     * keep its records.
+     */
+    public void discard() throws IOException {
+        guard.lock();
+        try {
+            guard.close();
+            copies.ifPresent(JournalCopies::release);
+        } finally {
+            guard.unlock();
+        }
+        abandon();
     }
 
     private void changing(LogGuard.Change change) throws IOException {
@@ -930,6 +1006,7 @@ public final class PartitionLog implements AutoCloseable {
     private final class ChangeOutcome implements LogGuard.Owner {
         @Override
         public void gaveUp(IOException cause) {
+            copies.ifPresent(copied -> copied.fail(cause));
             environment
                     .flusher()
                     .execute(() -> environment.listener().ioFailed(PartitionLog.this, cause));

@@ -239,6 +239,12 @@ public final class LogVerifier {
     }
 
     private void noteOtherFiles() throws IOException {
+        if (checkpoint.filter(Checkpoint::dependsOnJournal).isPresent()) {
+            note(
+                    Checkpoint.FILE_NAME,
+                    "its node is running or did not stop cleanly. After a power failure, the last"
+                            + " records may only be in the node's journal until it starts again");
+        }
         for (Path file : log.files().list(log.directory())) {
             String name = file.getFileName().toString();
             if (name.endsWith(SmallFile.UNFINISHED_SUFFIX)

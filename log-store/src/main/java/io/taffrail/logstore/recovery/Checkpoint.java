@@ -8,6 +8,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,8 @@ import java.util.Optional;
  *     log that this one was copied from (P22), so it may be above the log end; 0 if none was
  *     dropped
  * @param compactedEndOffset offset below which everything was compacted
+ * @param journalKey key of this log's records in the journal (P25); {@link #NO_JOURNAL_KEY} if the
+ *     segments hold everything that was acknowledged, and no record counts
  */
 public record Checkpoint(
         TopicPartition partition,
@@ -31,24 +34,51 @@ public record Checkpoint(
         long logStartOffset,
         long highWatermark,
         long tombstoneHorizon,
-        long compactedEndOffset) {
+        long compactedEndOffset,
+        long journalKey) {
+    public static final long NO_JOURNAL_KEY = 0;
     public static final String FILE_NAME = "checkpoint";
 
     private static final String KIND = "taffrail-checkpoint 1";
 
+    /** Creates the checkpoint of a log that does not depend on the journal. */
+    public Checkpoint(
+            TopicPartition partition,
+            long recoveryPoint,
+            long logStartOffset,
+            long highWatermark,
+            long tombstoneHorizon,
+            long compactedEndOffset) {
+        this(
+                partition,
+                recoveryPoint,
+                logStartOffset,
+                highWatermark,
+                tombstoneHorizon,
+                compactedEndOffset,
+                NO_JOURNAL_KEY);
+    }
+
+    /** Returns whether the journal may hold acknowledged entries that the segments lack. */
+    public boolean dependsOnJournal() {
+        return journalKey != NO_JOURNAL_KEY;
+    }
+
     /** Replaces the file in {@code directory}. Durable when it returns. */
     public void write(FileSystem files, Path directory) throws IOException {
-        file(files, directory)
-                .replace(
-                        List.of(
-                                "topic " + partition.topic(),
-                                "topic_id " + partition.topicId(),
-                                "partition " + partition.partition(),
-                                "recovery_point " + recoveryPoint,
-                                "log_start_offset " + logStartOffset,
-                                "high_watermark " + highWatermark,
-                                "tombstone_horizon " + tombstoneHorizon,
-                                "compacted_end_offset " + compactedEndOffset));
+        List<String> lines = new ArrayList<>();
+        lines.add("topic " + partition.topic());
+        lines.add("topic_id " + partition.topicId());
+        lines.add("partition " + partition.partition());
+        lines.add("recovery_point " + recoveryPoint);
+        lines.add("log_start_offset " + logStartOffset);
+        lines.add("high_watermark " + highWatermark);
+        lines.add("tombstone_horizon " + tombstoneHorizon);
+        lines.add("compacted_end_offset " + compactedEndOffset);
+        if (dependsOnJournal()) {
+            lines.add("journal_key " + journalKey);
+        }
+        file(files, directory).replace(lines);
     }
 
     /**
@@ -78,7 +108,9 @@ public record Checkpoint(
                             Long.parseLong(fields.get("log_start_offset")),
                             Long.parseLong(fields.get("high_watermark")),
                             Long.parseLong(fields.get("tombstone_horizon")),
-                            Long.parseLong(fields.get("compacted_end_offset"))));
+                            Long.parseLong(fields.get("compacted_end_offset")),
+                            Long.parseLong(
+                                    fields.getOrDefault("journal_key", "" + NO_JOURNAL_KEY))));
         } catch (IllegalArgumentException | NullPointerException e) {
             throw new DamagedFileException(
                     file.path(), "a field is missing or not a number: " + fields);

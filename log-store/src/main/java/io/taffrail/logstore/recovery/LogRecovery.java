@@ -36,7 +36,7 @@ import java.util.Set;
  *   <li>Recover the producers, delete segments below the log start, and recover the leader epochs.
  *   <li>Rewrite indexes that a power failure has torn.
  *   <li>Force everything that is kept, because what was read may only be in the page cache (P18).
- *   <li>Write a checkpoint.
+ *   <li>Write a checkpoint without a journal key, because the log no longer needs the journal.
  * </ol>
  *
  * Truncates nothing but a tail that is torn by the rule of P17, and deletes the segments above it.
@@ -62,6 +62,7 @@ public final class LogRecovery {
     private long bytesCut;
     private long bytesScanned;
     private boolean cutMayHaveBeenAcknowledged;
+    private boolean journalLost;
     private boolean closedInOrder = true; // until proven otherwise
 
     private LogRecovery(SegmentContext context, FlushPolicy flush) {
@@ -75,18 +76,24 @@ public final class LogRecovery {
      *
      * @param cleanEndOffset log end in the mark of the last clean shutdown, if there is a valid one
      *     (P3)
+     * @param replayed whether the journal of the log's data directory has been replayed
      * @throws NewerFormatException if an entry has a newer format than this version can read
+     * @throws IOException if the log needs that replay, or cannot be read or written
      */
     public static RecoveredLog run(
-            SegmentContext context, FlushPolicy flush, OptionalLong cleanEndOffset)
+            SegmentContext context,
+            FlushPolicy flush,
+            OptionalLong cleanEndOffset,
+            boolean replayed)
             throws IOException {
-        return new LogRecovery(context, flush).run(cleanEndOffset);
+        return new LogRecovery(context, flush).run(cleanEndOffset, replayed);
     }
 
-    private RecoveredLog run(OptionalLong cleanEndOffset) throws IOException {
+    private RecoveredLog run(OptionalLong cleanEndOffset, boolean replayed) throws IOException {
         removeUnfinishedFiles();
         CompactionSwap.recover(context, notes);
         readClaims(cleanEndOffset);
+        checkJournal(replayed);
         openSegments(segmentBases());
         ProducerStates producers = ProducerRecovery.atEnd(context, segments, notes);
         deleteBelowLogStart(producers);
@@ -103,6 +110,9 @@ public final class LogRecovery {
         } finally {
             active.rest();
             fsyncedEnd.close();
+        }
+        if (journalLost) {
+            JournalLoss.unmark(files(), context.directory());
         }
         RecoveryReport report = report(epochs);
         return new RecoveredLog(
@@ -140,6 +150,23 @@ public final class LogRecovery {
                         Math.max(checkpoint.recoveryPoint(), checkpoint.logStartOffset()),
                         Math.max(fsyncedEnd.offset(), cleanEndOffset.orElse(0)));
         endOffset = checkpoint.logStartOffset();
+    }
+
+    private void checkJournal(boolean replayed) throws IOException {
+        if (checkpoint.dependsOnJournal()) {
+            if (!replayed) {
+                throw new IOException(
+                        context.directory()
+                                + " was not closed by its node, so its last records may only be in"
+                                + " the journal of the data directory. Start that node, and stop it"
+                                + " with SIGTERM");
+            }
+            closedInOrder = false;
+        }
+        journalLost = JournalLoss.isMarked(files(), context.directory());
+        if (journalLost) {
+            notes.add("records that were only in the journal may be lost");
+        }
     }
 
     private List<Long> segmentBases() throws IOException {
@@ -469,6 +496,9 @@ public final class LogRecovery {
         }
         if (!damage.isEmpty()) {
             return Outcome.LOST;
+        }
+        if (journalLost) {
+            return Outcome.SUSPECT;
         }
         if (bytesCut == 0) {
             return Outcome.CLEAN;

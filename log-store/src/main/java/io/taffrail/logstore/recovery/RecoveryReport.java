@@ -37,8 +37,8 @@ public record RecoveryReport(
         /** A torn tail was truncated that cannot have been acknowledged. */
         CUT,
         /**
-         * A tail was truncated that may have been acknowledged. The replica stays out of ISR and
-         * ELR while another replica is left (P17).
+         * A tail was truncated, or lost with the journal, that may have been acknowledged. The
+         * replica stays out of ISR and ELR while another replica is left (P17).
          */
         SUSPECT,
         /** Entries that are known to have been durable are gone. Nothing was truncated. */

@@ -25,6 +25,11 @@ public record SegmentContext(
      * digits and a suffix, so that names sort like offsets.
      */
     public Path file(long baseOffset, String suffix) {
+        return file(directory, baseOffset, suffix);
+    }
+
+    /** Returns the path of a file of a segment in the directory of any log. */
+    public static Path file(Path directory, long baseOffset, String suffix) {
         return directory.resolve(String.format("%020d%s", baseOffset, suffix));
     }
 

@@ -1,0 +1,394 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import static io.taffrail.logstore.JournaledNode.DATA;
+import static io.taffrail.logstore.JournaledNode.JOURNAL;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.taffrail.logstore.files.DiskFullException;
+import io.taffrail.logstore.files.FileSystem.OpenMode;
+import io.taffrail.logstore.inspect.LogFiles;
+import io.taffrail.logstore.inspect.LogVerifier;
+import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
+import io.taffrail.testsupport.Operation;
+import io.taffrail.testsupport.Operation.Kind;
+import io.taffrail.testsupport.PowerCut;
+import io.taffrail.testsupport.SimulatedDisk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests of the journal's rules (P25), one history for each. */
+class JournalTest {
+    private static final int PAGE = 4096;
+    private static final int PAGES = 16;
+    private static final int LOG_COUNT = 10;
+
+    private final SimulatedDisk disk = new SimulatedDisk(1);
+    private final List<String> forced = new ArrayList<>();
+    private final List<Duration> slow = new ArrayList<>();
+    private final List<PartitionLog> logs = new ArrayList<>();
+    private JournaledNode node;
+
+    @BeforeEach
+    void startWithOneRecordInEachLog() throws IOException {
+        start();
+        appendToAll(); // each log takes its key
+        disk.onBeforeForce(path -> forced.add(path.getFileName().toString()));
+    }
+
+    private void start() throws IOException {
+        node = new JournaledNode(disk, PAGES * PAGE);
+        logs.clear();
+        for (int i = 0; i < LOG_COUNT; i++) {
+            logs.add(open(i));
+        }
+    }
+
+    private PartitionLog open(int number) throws IOException {
+        return node.open(
+                number,
+                LogConfig.DEFAULT,
+                new LogListener() {
+                    @Override
+                    public void ioSlow(PartitionLog log, Duration duration) {
+                        slow.add(duration);
+                    }
+                });
+    }
+
+    private void cutPowerAndStart() throws IOException {
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        start();
+    }
+
+    private static CompletableFuture<Void> append(PartitionLog log, String value)
+            throws IOException {
+        assertThat(log.appendAsLeader(SampleBatches.batch(value), 1))
+                .isInstanceOf(AppendResult.Appended.class);
+        return log.whenDurable(log.logEndOffset());
+    }
+
+    private void acknowledge(PartitionLog log, String value) throws IOException {
+        CompletableFuture<Void> durable = append(log, value);
+        node.runAll();
+        assertThat(durable).isCompleted();
+    }
+
+    private void appendToAll() throws IOException {
+        List<CompletableFuture<Void>> all = new ArrayList<>();
+        for (PartitionLog log : logs) {
+            all.add(append(log, "value"));
+        }
+        assertThat(all).noneMatch(CompletableFuture::isDone);
+        node.runAll();
+        assertThat(all).allSatisfy(durable -> assertThat(durable).isCompleted());
+    }
+
+    private void requireAll(Outcome outcome, long endOffset) {
+        assertThat(logs)
+                .allSatisfy(
+                        log -> {
+                            assertThat(log.recoveryReport().outcome()).isEqualTo(outcome);
+                            assertThat(log.logEndOffset()).isEqualTo(endOffset);
+                        });
+    }
+
+    private List<String> values(int number) throws IOException {
+        return LogContents.readAll(logs.get(number)).stream()
+                .map(entry -> entry.records().get(0).value())
+                .toList();
+    }
+
+    @Test
+    void oneFsyncServesAllLogs() throws IOException {
+        appendToAll();
+
+        assertThat(forced).containsExactly("journal");
+        cutPowerAndStart();
+        requireAll(Outcome.CLEAN, 2);
+        assertThat(logs.get(0).recoveryReport().knownDurableEndOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void aLargeAppendIsWrittenOnceAndLaterOnesReturnToTheJournal() throws IOException {
+        CompletableFuture<Void> large = append(logs.get(0), "x".repeat(200_000));
+        acknowledge(logs.get(0), "behind it");
+        assertThat(large).isCompleted();
+        assertThat(forced).containsExactly("00000000000000000000.log");
+
+        acknowledge(logs.get(0), "later");
+
+        assertThat(forced).containsExactly("00000000000000000000.log", "journal");
+        cutPowerAndStart();
+        assertThat(logs.get(0).logEndOffset()).isEqualTo(4);
+    }
+
+    @Test
+    void aLogThatIsNeverIdleReturnsToTheJournal() throws IOException {
+        PartitionLog log = logs.get(0);
+        disk.onBeforeForce(
+                path -> {
+                    if (forced.isEmpty()) {
+                        var unused = log.appendAsLeader(SampleBatches.batch("during the fsync"), 1);
+                    }
+                    forced.add(path.getFileName().toString());
+                });
+        acknowledge(log, "x".repeat(200_000));
+
+        acknowledge(log, "later");
+
+        assertThat(forced).containsExactly("00000000000000000000.log", "journal");
+        cutPowerAndStart();
+        assertThat(values(0)).endsWith("during the fsync", "later");
+    }
+
+    @Test
+    void theJournalIsReusedAndStaysWithinItsSize() throws IOException {
+        for (int round = 0; round < 3 * PAGES; round++) {
+            appendToAll();
+        }
+
+        assertThat(forced).filteredOn("journal"::equals).hasSize(3 * PAGES);
+        assertThat(forced).filteredOn(name -> name.endsWith(".log")).hasSize(6 * LOG_COUNT);
+        assertThat(disk.size(JOURNAL)).isEqualTo(PAGES * PAGE);
+        appendToAll();
+        cutPowerAndStart();
+        requireAll(Outcome.CLEAN, 2 + 3 * PAGES);
+    }
+
+    @Test
+    void aLogWhoseFsyncFailedGetsItsRecordsFromTheReplay() throws IOException {
+        appendToAll();
+        disk.failNext(Operation.matching(Kind.FORCE, "*.log"), new IOException("bad sector"));
+        assertThatThrownBy(logs.get(0)::flush).hasMessageContaining("bad sector");
+
+        for (int round = 0; round < 2 * PAGES; round++) {
+            acknowledge(logs.get(1), "others go on");
+        }
+        node.journal.close();
+        cutPowerAndStart();
+
+        assertThat(logs.get(0).logEndOffset()).isEqualTo(2);
+        assertThat(logs.get(1).logEndOffset()).isEqualTo(2 + 2 * PAGES);
+    }
+
+    @Test
+    void logsForceThemselvesAfterAnFsyncOfTheJournalFailed() throws IOException {
+        appendToAll();
+        disk.failNext(Operation.matching(Kind.FORCE, "journal"), new IOException("bad sector"));
+        appendToAll();
+        forced.clear();
+
+        appendToAll();
+
+        assertThat(forced).hasSize(LOG_COUNT).doesNotContain("journal");
+        cutPowerAndStart();
+        requireAll(Outcome.CLEAN, 4);
+    }
+
+    @Test
+    void theJournalReturnsAfterTheDiskWasFull() throws IOException {
+        disk.failNext(
+                Operation.matching(Kind.WRITE, "journal"), new DiskFullException("full", null));
+        appendToAll();
+        forced.clear();
+
+        appendToAll();
+
+        assertThat(forced).containsExactly("journal");
+        cutPowerAndStart();
+        requireAll(Outcome.CLEAN, 3);
+    }
+
+    @Test
+    void theReplayBringsNoTruncatedRecordBack() throws IOException {
+        acknowledge(logs.get(0), "truncated");
+        CompletableFuture<Void> waiting = append(logs.get(0), "truncated before its round");
+
+        logs.get(0).truncateTo(1, TruncationReason.OUT_OF_ISR_AND_ELR);
+        assertThat(waiting).isCompletedExceptionally();
+        acknowledge(logs.get(0), "new");
+        assertThat(logs.get(0).durableEndOffset()).isEqualTo(2);
+        cutPowerAndStart();
+
+        assertThat(values(0)).containsExactly("value", "new");
+        requireClean(0);
+    }
+
+    private void requireClean(int number) {
+        assertThat(logs.get(number).recoveryReport().outcome()).isEqualTo(Outcome.CLEAN);
+    }
+
+    @Test
+    void theReplayWritesNothingIntoALogThatWasMadeAgain() throws IOException {
+        acknowledge(logs.get(0), "deleted");
+        logs.get(0).discard();
+        node.delete(0);
+        acknowledge(open(0), "new");
+
+        cutPowerAndStart();
+
+        assertThat(values(0)).containsExactly("new");
+        requireClean(0);
+    }
+
+    @Test
+    void aDeletedLogDoesNotHoldTheJournal() throws IOException {
+        appendToAll();
+        logs.remove(0).discard();
+
+        for (int round = 0; round < 2 * PAGES; round++) {
+            appendToAll();
+        }
+
+        assertThat(forced).filteredOn("journal"::equals).hasSize(1 + 2 * PAGES);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 4, 13, 14, 100, 600, PAGE - 1, PAGE, PAGE + 600})
+    void aFlippedBitMakesTheLogsSuspect(int position) throws IOException {
+        appendToAll();
+        appendToAll();
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.flipBit(JOURNAL, position, 3);
+
+        start();
+
+        requireSuspectOnce();
+    }
+
+    private void requireSuspectOnce() throws IOException {
+        assertThat(logs)
+                .extracting(log -> log.recoveryReport().outcome())
+                .containsOnly(Outcome.SUSPECT);
+        appendToAll();
+        appendToAll();
+        long end = logs.get(0).logEndOffset();
+        cutPowerAndStart();
+        requireClean(0);
+        assertThat(logs.get(0).logEndOffset()).isEqualTo(end);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"journal", "journal-start"})
+    void aMissingFileMakesTheLogsSuspectEvenIfTheStartEndsEarly(String name) throws IOException {
+        appendToAll();
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.deleteQuietly(DATA.resolve(name));
+
+        node = new JournaledNode(disk, PAGES * PAGE);
+        cutPowerAndStart();
+
+        requireSuspectOnce();
+    }
+
+    @Test
+    void anEmptiedJournalMakesTheLogsSuspect() throws IOException {
+        appendToAll();
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.truncateQuietly(JOURNAL, 0);
+
+        start();
+
+        requireSuspectOnce();
+    }
+
+    @Test
+    void aRoundThatTheDiskLostMakesTheLogsSuspect() throws IOException {
+        byte[] before = disk.contents(JOURNAL);
+        appendToAll();
+        appendToAll();
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        try (var file = disk.open(JOURNAL, OpenMode.READ_WRITE)) {
+            file.write(0, ByteBuffer.wrap(before));
+        }
+
+        start();
+
+        requireSuspectOnce();
+    }
+
+    @Test
+    void aLogWithADamagedCheckpointIsSuspect() throws IOException {
+        appendToAll();
+        disk.powerCut(PowerCut.KEEP_ALL);
+        disk.flipBit(JournaledNode.directory(0).resolve("checkpoint"), 30, 1);
+
+        start();
+
+        assertThat(logs.get(0).recoveryReport().outcome()).isEqualTo(Outcome.SUSPECT);
+        requireClean(1);
+    }
+
+    @Test
+    void aCleanStopEmptiesTheJournalAndTheLogsDoWithoutIt() throws IOException {
+        appendToAll();
+        appendToAll();
+        for (PartitionLog log : logs) {
+            log.close();
+        }
+        node.journal.close();
+
+        assertThat(disk.size(JOURNAL)).isEqualTo(PAGE);
+        assertThat(disk.openHandles()).isZero();
+        assertThat(openWithoutJournal().logEndOffset()).isEqualTo(3);
+        disk.deleteQuietly(JOURNAL);
+        cutPowerAndStart();
+        requireAll(Outcome.CLEAN, 3);
+    }
+
+    @Test
+    void toolsSayThatALogNeedsItsReplay() throws IOException {
+        appendToAll();
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+
+        assertThatThrownBy(this::openWithoutJournal).hasMessageContaining("Start that node");
+        assertThat(
+                        LogVerifier.run(
+                                        new LogFiles(
+                                                disk,
+                                                JournaledNode.directory(0),
+                                                JournaledNode.partition(0)))
+                                .findings())
+                .anyMatch(finding -> finding.what().contains("journal"));
+        start();
+        requireAll(Outcome.CLEAN, 2);
+    }
+
+    private PartitionLog openWithoutJournal() throws IOException {
+        return PartitionLog.open(
+                new LogEnvironment(
+                        disk,
+                        node.clock,
+                        Runnable::run,
+                        new DiskReserve(disk, DATA, node.clock, 0),
+                        LogListener.NONE),
+                JournaledNode.directory(0),
+                JournaledNode.partition(0),
+                LogConfig.DEFAULT,
+                OptionalLong.empty());
+    }
+
+    @Test
+    void aSlowJournalIsReportedByTheLogsThatWaitForIt() throws IOException {
+        disk.onBeforeForce(
+                path -> {
+                    node.clock.advance(Duration.ofSeconds(6));
+                    logs.forEach(log -> log.reportSlowIo(Duration.ofSeconds(5)));
+                });
+
+        acknowledge(logs.get(0), "slow");
+
+        assertThat(slow).containsExactly(Duration.ofSeconds(6));
+    }
+}

@@ -1,0 +1,293 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import io.taffrail.logstore.journal.Journal;
+import io.taffrail.logstore.journal.JournalRecord;
+import io.taffrail.logstore.segment.Segment;
+import io.taffrail.model.TopicPartition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies of a log's newest entries in the journal (P25). A copy always continues bytes that are
+ * forced or copied, in the same segment. So the log is durable up to its last durable copy, and the
+ * name of that segment is durable too. Entries that are not copied need a round of {@link
+ * GroupCommit}. Thread-safe; futures are completed without this object's lock.
+ */
+final class JournalCopies implements Journal.Holder {
+    private static final Logger LOG = LoggerFactory.getLogger(JournalCopies.class);
+
+    private final Journal journal;
+    private final TopicPartition partition;
+    private final GroupCommit groupCommit;
+    private final Runnable onDurable;
+    private volatile long durableEndOffset;
+
+    // Guarded by this
+    private final Deque<Copy> pending = new ArrayDeque<>(0);
+    private Segment segment; // active in the last round of fsync; null before the first
+    private long durablePosition; // in that segment: end of the bytes that are durable
+    private long coveredPosition; // the same, including pending copies
+    private long copiedEndOffset;
+    private int releases;
+
+    private final class Copy implements Journal.Request {
+        final JournalRecord record;
+        final Segment from;
+        final CompletableFuture<Void> done = new CompletableFuture<>();
+
+        Copy(JournalRecord record, Segment from) {
+            this.record = record;
+            this.from = from;
+        }
+
+        @Override
+        public JournalRecord record() {
+            return record;
+        }
+
+        @Override
+        public void durable() {
+            if (noteDurable(this)) {
+                onDurable.run();
+                done.complete(null);
+            }
+        }
+
+        @Override
+        public void failed() {
+            forceInstead(this).ifPresent(forced -> completeLike(forced, done));
+        }
+    }
+
+    /**
+     * @param onDurable called when {@link #durableEndOffset} has risen
+     */
+    JournalCopies(
+            Journal journal,
+            TopicPartition partition,
+            GroupCommit groupCommit,
+            Runnable onDurable) {
+        this.journal = journal;
+        this.partition = partition;
+        this.groupCommit = groupCommit;
+        this.onDurable = onDurable;
+    }
+
+    /** Returns the end of the last durable copy, or 0 if there is none. */
+    long durableEndOffset() {
+        return durableEndOffset;
+    }
+
+    /** Called after a round of fsync has forced the log up to a position in a segment. */
+    synchronized void forced(Segment active, long position) {
+        if (active != segment) {
+            segment = active;
+            durablePosition = 0;
+            coveredPosition = 0;
+        }
+        durablePosition = Math.max(durablePosition, position);
+        coveredPosition = Math.max(coveredPosition, position);
+    }
+
+    /**
+     * Copies the entries that are neither forced nor copied, if they are few. The caller holds the
+     * log's lock.
+     *
+     * @param appended last bytes of the segment, which were just written
+     * @param key journal key in the log's checkpoint
+     */
+    void copy(Segment active, ByteBuffer[] appended, long key) {
+        long end = active.summary().logBytes();
+        long from;
+        synchronized (this) {
+            if (active != segment || end - durablePosition > JournalRecord.MAX_ENTRIES_BYTES) {
+                return;
+            }
+            from = coveredPosition;
+        }
+        ByteBuffer entries = ByteBuffer.allocate((int) (end - from));
+        int earlierBytes = entries.capacity();
+        for (ByteBuffer bytes : appended) {
+            earlierBytes -= bytes.remaining();
+        }
+        if (earlierBytes > 0 && !read(active, from, entries.limit(earlierBytes))) {
+            return;
+        }
+        entries.limit(entries.capacity());
+        for (ByteBuffer bytes : appended) {
+            entries.put(bytes);
+        }
+        JournalRecord.Log log =
+                new JournalRecord.Log(partition.topicId(), partition.partition(), key);
+        Copy copy =
+                new Copy(
+                        new JournalRecord(
+                                log, active.baseOffset(), from, active.endOffset(), entries.flip()),
+                        active);
+        synchronized (this) {
+            if (segment == active && journal.add(this, copy)) {
+                pending.add(copy);
+                coveredPosition = Math.max(coveredPosition, end);
+                copiedEndOffset = active.endOffset();
+            }
+        }
+    }
+
+    /**
+     * Reads earlier appends that were not copied. Otherwise a log that always has one of them would
+     * never return to the journal.
+     */
+    private boolean read(Segment active, long position, ByteBuffer target) {
+        try {
+            active.file().read(position, target);
+            return !target.hasRemaining();
+        } catch (IOException | OutOfMemoryError e) { // a read needs direct memory
+            LOG.debug("{}: cannot read entries for the journal, so they are forced", partition, e);
+            return false;
+        }
+    }
+
+    /**
+     * Returns a future that completes when everything below {@code endOffset} is durable, or empty
+     * if no copy reaches that far.
+     */
+    Optional<CompletableFuture<Void>> whenDurable(long endOffset) {
+        Copy last;
+        synchronized (this) {
+            if (endOffset <= durableEndOffset) {
+                return Optional.of(CompletableFuture.completedFuture(null));
+            }
+            last = firstThatReaches(endOffset);
+        }
+        if (last == null) {
+            return Optional.empty();
+        }
+        journal.flush();
+        return Optional.of(last.done);
+    }
+
+    private Copy firstThatReaches(long endOffset) {
+        Copy found = null;
+        for (var copies = pending.descendingIterator(); copies.hasNext(); ) {
+            Copy copy = copies.next();
+            if (copy.record.endOffset() < endOffset) {
+                break;
+            }
+            found = copy;
+        }
+        return found;
+    }
+
+    /** Returns false if the copy no longer counts, because the log was truncated or has failed. */
+    private synchronized boolean noteDurable(Copy copy) {
+        if (!pending.remove(copy)) {
+            return false;
+        }
+        durableEndOffset = copy.record.endOffset();
+        if (copy.from == segment) {
+            long end = copy.record.position() + copy.record.entries().remaining();
+            durablePosition = Math.max(durablePosition, end);
+        }
+        return true;
+    }
+
+    private synchronized Optional<CompletableFuture<Void>> forceInstead(Copy copy) {
+        if (!pending.remove(copy)) {
+            return Optional.empty();
+        }
+        segment = null; // no copy may continue this one
+        return Optional.of(groupCommit.whenDurable(copy.record.endOffset()));
+    }
+
+    private static void completeLike(CompletableFuture<Void> source, CompletableFuture<Void> done) {
+        var unused =
+                source.whenComplete(
+                        (none, failure) -> {
+                            if (failure == null) {
+                                done.complete(null);
+                            } else {
+                                done.completeExceptionally(failure);
+                            }
+                        });
+    }
+
+    /** Returns how long the round that this log waits for has taken so far, or zero. */
+    synchronized Duration outstanding() {
+        return pending.isEmpty() ? Duration.ZERO : journal.outstanding();
+    }
+
+    @Override
+    public synchronized CompletableFuture<Void> force() {
+        int before = releases;
+        return groupCommit
+                .whenDurable(copiedEndOffset)
+                .exceptionallyCompose(
+                        failure ->
+                                wasReleasedSince(before)
+                                        ? CompletableFuture.completedFuture(null)
+                                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private synchronized boolean wasReleasedSince(int before) {
+        return releases != before;
+    }
+
+    /** Lets the journal free the records of this log without forcing it. */
+    synchronized void release() {
+        releases++;
+        copiedEndOffset = 0;
+    }
+
+    /**
+     * Forgets all copies, before the log is truncated to {@code endOffset}. The caller has forced
+     * the log, and holds its lock.
+     */
+    void cutTo(long endOffset) {
+        List<Copy> ended;
+        synchronized (this) {
+            release();
+            durableEndOffset = 0;
+            ended = takePending();
+        }
+        end(
+                ended,
+                copy -> copy.record.endOffset() <= endOffset,
+                new IOException("the log was truncated at offset " + endOffset));
+    }
+
+    /** Fails the callers that wait for copies, unless the log has been forced that far. */
+    void fail(IOException cause) {
+        end(
+                takePending(),
+                copy -> copy.record.endOffset() <= groupCommit.durableEndOffset(),
+                cause);
+    }
+
+    private synchronized List<Copy> takePending() {
+        List<Copy> all = new ArrayList<>(pending);
+        pending.clear();
+        segment = null;
+        return all;
+    }
+
+    private static void end(List<Copy> copies, Predicate<Copy> isDurable, IOException otherwise) {
+        for (Copy copy : copies) {
+            if (isDurable.test(copy)) {
+                copy.done.complete(null);
+            } else {
+                copy.done.completeExceptionally(otherwise);
+            }
+        }
+    }
+}

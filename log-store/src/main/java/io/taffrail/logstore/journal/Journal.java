@@ -1,0 +1,448 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore.journal;
+
+import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.ResourceExhaustedException;
+import io.taffrail.model.Clock;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Journal of a data directory. A round writes the records that logs have added, and forces them
+ * with one fsync. When half of the journal is used, a checkpoint forces the logs and frees their
+ * blocks.
+ *
+ * <p>The journal only saves fsyncs. While it is full, or after it has failed, it refuses records,
+ * and the logs force their own segments. Thread-safe. Adding a record never waits for the disk.
+ */
+public final class Journal {
+    private static final Logger LOG = LoggerFactory.getLogger(Journal.class);
+
+    /** Limit of the records that wait for a round. A round has at most 65,535 blocks. */
+    private static final int MAX_WAITING_BYTES = 8 << 20;
+
+    /** Log that has records in the journal. */
+    public interface Holder {
+        /**
+         * Starts to force the log. The future completes when the log no longer needs the records
+         * that it has added so far. Does not block.
+         */
+        CompletableFuture<Void> force();
+    }
+
+    /** Record that waits for its round. One of the last two methods is called, without a lock. */
+    public interface Request {
+        JournalRecord record();
+
+        void durable();
+
+        /** Called if the round has failed. The log must force its own segment. */
+        void failed();
+    }
+
+    private enum State {
+        NEW,
+        RUNNING,
+        /** Takes records again after a checkpoint has emptied it. */
+        PAUSED,
+        /** Takes no records before a restart. A checkpoint empties it. */
+        FAILED,
+        /** A log cannot be forced, so its records must stay for the next replay (P18). */
+        KEPT,
+        CLOSED
+    }
+
+    private final FileSystem files;
+    private final Path directory;
+    private final Path logsDirectory;
+    private final Clock clock;
+    private final Executor executor;
+    private final Consumer<Duration> onForced;
+    private final AtomicLong keys = new AtomicLong();
+
+    /** Held while {@code journal-start} changes. Taken before {@link #fileLock}. */
+    private final Object startLock = new Object();
+
+    /** Held while the file changes. Taken before {@link #lock}. */
+    private final Object fileLock = new Object();
+
+    private volatile JournalFile file;
+    private volatile long roundBeganNanos;
+    private volatile boolean inRound;
+
+    /** Guards the fields below. Never held during I/O. */
+    private final Object lock = new Object();
+
+    private State state = State.NEW;
+    private JournalStart start;
+    private List<Request> waiting = new ArrayList<>();
+    private int waitingBytes;
+    private final Set<Holder> holders = new LinkedHashSet<>();
+    private List<Holder> inCheckpoint = List.of();
+    private long next; // first block of the next round
+    private long durableEnd; // block after the last round that was forced
+    private long forcedBytes;
+    private boolean roundsRun;
+    private boolean checkpointRuns;
+    private boolean emptied; // no record was added since the files were emptied
+
+    /**
+     * Creates a journal that takes no records before {@link #start}.
+     *
+     * @param directory the data directory
+     * @param executor runs rounds and checkpoints, which block
+     * @param onForced receives the time that the disk took for each round
+     */
+    public Journal(
+            FileSystem files,
+            Path directory,
+            Path logsDirectory,
+            Clock clock,
+            Executor executor,
+            Consumer<Duration> onForced) {
+        this.files = files;
+        this.directory = directory;
+        this.logsDirectory = logsDirectory;
+        this.clock = clock;
+        this.executor = executor;
+        this.onForced = onForced;
+    }
+
+    /**
+     * Replays what an earlier process left, and begins an empty journal. Call this once, before any
+     * log that depends on the journal is opened. Blocks.
+     *
+     * @param maxBytes size of the journal's file; it has at least one page of 4 KiB
+     * @throws IOException if the replay failed; it may be repeated
+     */
+    public void start(long maxBytes) throws IOException {
+        boolean intact = JournalReplay.run(files, directory, logsDirectory);
+        int blocks = Math.toIntExact(Math.max(1, maxBytes / Block.PAGE_BYTES) * Block.PER_PAGE);
+        JournalStart old =
+                JournalStart.read(files, directory).orElse(new JournalStart(0, blocks, 0));
+        synchronized (startLock) {
+            try {
+                file = JournalFile.open(files, directory);
+                if (!intact) {
+                    // The old start must never be taken for that of the new contents.
+                    deleteStart();
+                    file.format();
+                    files.syncDirectory(directory);
+                }
+                empty(old.emptied(blocks));
+                moveTo(State.RUNNING);
+            } catch (IOException e) {
+                LOG.warn(
+                        "cannot begin a journal in {}, so each log has its own fsyncs until the node"
+                                + " is restarted: {}",
+                        directory,
+                        e.getMessage());
+                moveTo(State.KEPT);
+            }
+        }
+    }
+
+    private void deleteStart() throws IOException {
+        Path path = directory.resolve(JournalStart.FILE_NAME);
+        if (files.exists(path)) {
+            files.delete(path);
+            files.syncDirectory(directory);
+        }
+    }
+
+    /** Makes all blocks void, and frees their space. The caller holds {@link #startLock}. */
+    private void empty(JournalStart newStart) throws IOException {
+        synchronized (fileLock) {
+            newStart.write(files, directory);
+            file.shrink();
+        }
+        synchronized (lock) {
+            start = newStart;
+            next = newStart.first();
+            durableEnd = next;
+            forcedBytes = newStart.forcedBytes();
+            emptied = true;
+        }
+    }
+
+    private void moveTo(State newState) {
+        synchronized (lock) {
+            if (state != State.CLOSED) {
+                state = newState;
+            }
+        }
+    }
+
+    private State state() {
+        synchronized (lock) {
+            return state;
+        }
+    }
+
+    /** Returns whether the records of earlier processes are in their segments. */
+    public boolean isReplayed() {
+        return state() != State.NEW;
+    }
+
+    /** Returns whether the journal takes records while it has room. */
+    public boolean isRunning() {
+        return state() == State.RUNNING;
+    }
+
+    /** Returns a key for a log's records, which no record in the journal has. */
+    public long newKey() {
+        return keys.incrementAndGet();
+    }
+
+    /** Returns how long the round in progress has taken so far, or zero if there is none. */
+    public Duration outstanding() {
+        long beganNanos = roundBeganNanos;
+        return inRound
+                ? Duration.ofNanos(Math.max(0, clock.nanoTime() - beganNanos))
+                : Duration.ZERO;
+    }
+
+    // Rounds
+
+    /** Adds a record to the next round. Returns false if the journal does not take it. */
+    public boolean add(Holder holder, Request request) {
+        synchronized (lock) {
+            int bytes = waitingBytes + request.record().bytes();
+            if (state == State.RUNNING
+                    && bytes <= MAX_WAITING_BYTES
+                    && next + Block.countFor(bytes) <= start.limit()) {
+                waiting.add(request);
+                waitingBytes = bytes;
+                holders.add(holder);
+                emptied = false;
+                return true;
+            }
+        }
+        checkpointIfDue(); // the last one may have lacked space or a file descriptor
+        return false;
+    }
+
+    /** Starts a round for the records that were added, unless one is due already. */
+    public void flush() {
+        synchronized (lock) {
+            if (roundsRun || waiting.isEmpty()) {
+                return;
+            }
+            roundsRun = true;
+        }
+        executor.execute(this::runRounds);
+    }
+
+    private void runRounds() {
+        while (runRound()) {
+            checkpointIfDue();
+        }
+        checkpointIfDue(); // a failed journal is emptied only after its last round
+    }
+
+    /** Runs a round. Returns false if there were no records for one. */
+    private boolean runRound() {
+        List<Request> round;
+        JournalStart ring;
+        long first;
+        long end;
+        synchronized (lock) {
+            roundsRun = !waiting.isEmpty();
+            if (!roundsRun) {
+                return false;
+            }
+            round = waiting;
+            waiting = new ArrayList<>();
+            ring = start;
+            first = next;
+            end = first + Block.countFor(waitingBytes);
+            next = end;
+            waitingBytes = 0;
+        }
+        if (!write(ring, first, round)) {
+            round.forEach(Request::failed);
+            return true;
+        }
+        synchronized (lock) {
+            durableEnd = end;
+            boolean wrapped = ring.positionOf(end) <= ring.positionOf(first);
+            long reached = wrapped ? (long) ring.blocks() * Block.BYTES : ring.positionOf(end);
+            forcedBytes = Math.max(forcedBytes, reached);
+        }
+        round.forEach(Request::durable);
+        return true;
+    }
+
+    private boolean write(JournalStart ring, long first, List<Request> round) {
+        synchronized (fileLock) {
+            if (!isRunning()) {
+                return false; // a replay ends at the blocks of a round that failed
+            }
+            roundBeganNanos = clock.nanoTime();
+            inRound = true;
+            try {
+                file.writeRound(ring, first, round.stream().map(Request::record).toList());
+                onForced.accept(outstanding());
+                return true;
+            } catch (IOException e) {
+                stop(e);
+                return false;
+            } finally {
+                inRound = false;
+            }
+        }
+    }
+
+    private void stop(IOException cause) {
+        boolean passes = cause instanceof ResourceExhaustedException;
+        synchronized (lock) {
+            if (state != State.RUNNING && state != State.PAUSED) {
+                return;
+            }
+            state = passes ? State.PAUSED : State.FAILED;
+        }
+        LOG.warn(
+                "cannot write the journal in {}, so each log has its own fsyncs until {}: {}",
+                directory,
+                passes ? "there is room again" : "the node is restarted",
+                cause.getMessage());
+    }
+
+    // Checkpoints
+
+    private void checkpointIfDue() {
+        synchronized (lock) {
+            boolean due =
+                    switch (state) {
+                        case RUNNING -> durableEnd - start.first() >= start.blocks() / 2;
+                        case PAUSED, FAILED -> !emptied && !roundsRun && waiting.isEmpty();
+                        case NEW, KEPT, CLOSED -> false;
+                    };
+            if (checkpointRuns || !due) {
+                return;
+            }
+            checkpointRuns = true;
+        }
+        executor.execute(this::checkpoint);
+    }
+
+    private void checkpoint() {
+        List<Holder> forced;
+        JournalStart moved;
+        boolean stopped;
+        synchronized (lock) {
+            forced = List.copyOf(holders);
+            inCheckpoint = forced;
+            holders.clear();
+            moved = new JournalStart(durableEnd, start.blocks(), forcedBytes);
+            stopped = state != State.RUNNING && !roundsRun && waiting.isEmpty();
+        }
+        var unused =
+                HolderForcing.force(forced)
+                        .whenCompleteAsync(
+                                (none, failure) -> finishCheckpoint(moved, stopped, failure),
+                                executor);
+    }
+
+    private void finishCheckpoint(JournalStart moved, boolean stopped, Throwable failure) {
+        boolean freed = false;
+        synchronized (startLock) {
+            if (failure != null) {
+                LOG.debug("a log cannot be forced, so the journal keeps its records", failure);
+                moveTo(State.KEPT);
+            } else if (state() != State.CLOSED) {
+                freed = free(moved, stopped);
+            }
+        }
+        synchronized (lock) {
+            checkpointRuns = false;
+            inCheckpoint = List.of();
+        }
+        if (freed) {
+            checkpointIfDue();
+        }
+    }
+
+    /** Frees the blocks of the logs that were forced. Returns false if that failed. */
+    private boolean free(JournalStart moved, boolean stopped) {
+        try {
+            if (stopped) {
+                empty(moved.emptied(moved.blocks()));
+            } else {
+                moved.write(files, directory);
+            }
+        } catch (ResourceExhaustedException e) {
+            LOG.debug("cannot free the journal's blocks yet", e);
+            return false;
+        } catch (IOException e) {
+            stop(e);
+            moveTo(State.KEPT);
+            return false;
+        }
+        synchronized (lock) {
+            if (!stopped) {
+                start = moved;
+            } else if (state == State.PAUSED) {
+                state = State.RUNNING;
+            }
+        }
+        return true;
+    }
+
+    // Closing
+
+    /**
+     * Closes the journal after its logs. Empties it, unless a log could not be forced. Blocks.
+     *
+     * @throws IOException if it was not emptied for another reason; the next start replays it
+     */
+    public void close() throws IOException {
+        synchronized (startLock) {
+            boolean usable;
+            List<Holder> remaining;
+            JournalStart last;
+            synchronized (lock) {
+                usable = state != State.NEW && state != State.KEPT && state != State.CLOSED;
+                state = State.CLOSED;
+                remaining = Stream.concat(inCheckpoint.stream(), holders.stream()).toList();
+                last = start;
+            }
+            try {
+                if (usable && remaining.stream().allMatch(Journal::isForced)) {
+                    empty(last.emptied(last.blocks()));
+                }
+            } finally {
+                abandon();
+            }
+        }
+    }
+
+    private static boolean isForced(Holder holder) {
+        CompletableFuture<Void> forced = holder.force();
+        return forced.isDone() && !forced.isCompletedExceptionally();
+    }
+
+    /** Closes the file without writing anything, as a crash of the process would. */
+    public void abandon() {
+        moveTo(State.CLOSED);
+        try {
+            if (file != null) {
+                file.close();
+            }
+        } catch (IOException e) {
+            LOG.debug("could not close the journal; all that counts was forced", e);
+        }
+    }
+}

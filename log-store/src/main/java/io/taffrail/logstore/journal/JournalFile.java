@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore.journal;
+
+import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.FileSystem.OpenMode;
+import io.taffrail.logstore.files.LogFile;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.List;
+
+/**
+ * File {@code journal}, open for writing: a ring of blocks. It grows until the ring is complete.
+ * From then on it is overwritten, so that an fsync changes no metadata of the file system. One
+ * thread at a time may use it.
+ */
+final class JournalFile implements Closeable {
+    static final String FILE_NAME = "journal";
+
+    private static final int BUFFER_BYTES = 256 << 10;
+
+    private final LogFile file;
+    private final ByteBuffer buffer =
+            ByteBuffer.allocateDirect(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+
+    // State of the round that is being written
+    private JournalStart ring;
+    private long roundStart;
+    private long number; // of the block that is being filled
+    private int at; // index of that block in the buffer
+    private int filled; // bytes in its payload
+
+    private JournalFile(LogFile file) {
+        this.file = file;
+    }
+
+    static JournalFile open(FileSystem files, Path directory) throws IOException {
+        return new JournalFile(files.open(directory.resolve(FILE_NAME), OpenMode.CREATE));
+    }
+
+    /**
+     * Replaces the contents by one page of empty blocks with the lowest numbers, so that a file
+     * without any blocks is always a damaged one. Durable when it returns.
+     */
+    void format() throws IOException {
+        file.truncate(0);
+        begin(new JournalStart(0, Block.PER_PAGE, 0), 0);
+        seal();
+        finish();
+    }
+
+    /** Frees all but the first page. */
+    void shrink() throws IOException {
+        file.truncate(Block.PAGE_BYTES);
+        file.force();
+    }
+
+    /** Writes records to the blocks from {@code first} on, and forces them. */
+    void writeRound(JournalStart start, long first, List<JournalRecord> records)
+            throws IOException {
+        begin(start, first);
+        for (JournalRecord record : records) {
+            put(record.header());
+            put(record.entries());
+        }
+        finish();
+    }
+
+    private void begin(JournalStart start, long first) {
+        ring = start;
+        roundStart = first;
+        number = first;
+        at = 0;
+        filled = 0;
+    }
+
+    private void put(ByteBuffer bytes) throws IOException {
+        for (int from = bytes.position(); from < bytes.limit(); ) {
+            int count = Math.min(bytes.limit() - from, Block.PAYLOAD_BYTES - filled);
+            buffer.put(at + Block.HEADER_BYTES + filled, bytes, from, count);
+            from += count;
+            filled += count;
+            if (filled == Block.PAYLOAD_BYTES) {
+                seal();
+            }
+        }
+    }
+
+    private void seal() throws IOException {
+        Block.seal(buffer, at, number, (int) (number - roundStart), filled);
+        number++;
+        at += Block.BYTES;
+        filled = 0;
+        if (at == BUFFER_BYTES || ring.positionOf(number) == 0) {
+            drain();
+        }
+    }
+
+    private void finish() throws IOException {
+        while (filled > 0 || number % Block.PER_PAGE != 0) {
+            seal();
+        }
+        drain();
+        file.force();
+    }
+
+    private void drain() throws IOException {
+        if (at > 0) {
+            file.write(ring.positionOf(number - at / Block.BYTES), buffer.slice(0, at));
+            at = 0;
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}
