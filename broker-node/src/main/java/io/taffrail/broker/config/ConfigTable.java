@@ -191,6 +191,14 @@ final class ConfigTable {
                     Long.toString(256 * MIB),
                     "Free space on the disk of `data.dir` below which appends are refused."
                             + " Reads, retention and metadata changes continue.");
+    static final ConfigKey<Long> JOURNAL_SIZE =
+            new ConfigKey<>(
+                    "journal.bytes",
+                    ValueType.bytes(64 << 10, 16L << 30),
+                    Long.toString(256 * MIB),
+                    "Maximum size of the journal, in which one fsync serves the small appends of"
+                            + " all partitions. It takes at most a sixteenth of the disk. A larger"
+                            + " one saves fsyncs, and takes longer to replay after a crash.");
     static final ConfigKey<Boolean> REPLACE_LOST_DISKS =
             new ConfigKey<>(
                     "auto.replace.lost.disk",
@@ -352,6 +360,7 @@ final class ConfigTable {
                             List.of(
                                     DATA_DIR,
                                     DISK_RESERVE,
+                                    JOURNAL_SIZE,
                                     REPLACE_LOST_DISKS,
                                     RETENTION_INTERVAL,
                                     COMPACTION_INTERVAL,

@@ -102,6 +102,7 @@ record NodeConfigAssembly(ConfigValues values) {
         return new StorageConfig(
                 values.get(ConfigTable.DATA_DIR),
                 values.get(ConfigTable.DISK_RESERVE),
+                values.get(ConfigTable.JOURNAL_SIZE),
                 values.get(ConfigTable.RETENTION_INTERVAL),
                 values.get(ConfigTable.COMPACTION_INTERVAL),
                 values.get(ConfigTable.CHECKPOINT_INTERVAL),

@@ -9,6 +9,7 @@ import java.time.Duration;
  *
  * @param dataDirectory directory for all data of this node
  * @param reserveBytes free space on its disk below which appends are refused
+ * @param journalBytes maximum size of the journal
  * @param retentionInterval time between checks of the age and size of logs
  * @param compactionInterval time between compactions of logs with cleanup.policy=compact
  * @param checkpointInterval time between writes of recovery points
@@ -19,6 +20,7 @@ import java.time.Duration;
 public record StorageConfig(
         Path dataDirectory,
         long reserveBytes,
+        long journalBytes,
         Duration retentionInterval,
         Duration compactionInterval,
         Duration checkpointInterval,

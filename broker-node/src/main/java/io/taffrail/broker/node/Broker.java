@@ -14,6 +14,7 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataImage;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -180,6 +181,11 @@ public final class Broker implements AutoCloseable {
 
     private void closeAndMark() {
         Optional<Map<String, Long>> ends = held.replicas().close();
+        try {
+            held.journal().close();
+        } catch (IOException e) {
+            LOG.warn("could not empty the journal; the next start replays it", e);
+        }
         DataDirectory directory = setting.directory();
         if (ends.isPresent() && directory.brokerEpoch().isPresent()) {
             try {
@@ -213,5 +219,6 @@ public final class Broker implements AutoCloseable {
         services.close();
         links.close();
         held.replicas().abandon();
+        held.journal().abandon();
     }
 }

@@ -17,10 +17,15 @@ import io.taffrail.broker.replication.stream.FetcherLimits;
 import io.taffrail.broker.replication.stream.FollowerIdentity;
 import io.taffrail.broker.replication.stream.LeaderChannels;
 import io.taffrail.broker.replication.stream.ReplicaFetchers;
+import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.RetentionClock;
+import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
+import java.io.IOException;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.LongSupplier;
 
@@ -29,6 +34,7 @@ import java.util.function.LongSupplier;
  *
  * @param reserve free space that appends leave on the disk
  * @param producers limit of the producers that the logs remember
+ * @param journal makes small appends durable, once it has been started
  * @param faults reports faults of replicas to the controller
  * @param throttle limits the rate of replicas that catch up
  * @param fetchers fetch entries from leaders
@@ -39,6 +45,7 @@ import java.util.function.LongSupplier;
 record HeldReplicas(
         DiskReserve reserve,
         ProducerLimit producers,
+        Journal journal,
         FaultReporter faults,
         CatchUpThrottle throttle,
         ReplicaFetchers fetchers,
@@ -46,6 +53,9 @@ record HeldReplicas(
         PartitionFinder finder,
         ReplicaUpkeep upkeep,
         RetentionClock retentionClock) {
+    /** The journal takes at most one of so many parts of the disk. */
+    private static final int DISK_PARTS = 16;
+
     /**
      * Creates the components. They open no log yet.
      *
@@ -65,6 +75,14 @@ record HeldReplicas(
                         setting.clock(),
                         config.storage().reserveBytes());
         ProducerLimit producers = new ProducerLimit(config.limits().maxProducers());
+        Journal journal =
+                new Journal(
+                        setting.environment().files(),
+                        setting.directory().path(),
+                        setting.directory().logsDirectory(),
+                        setting.clock(),
+                        setting.threads().flushers(),
+                        flushes::flushed);
         FaultReporter faults =
                 new FaultReporter(
                         setting.brokerId(),
@@ -96,12 +114,14 @@ record HeldReplicas(
                                 setting.threads().flushers(),
                                 reserve,
                                 producers,
+                                Optional.of(journal),
                                 setting.directory()),
                         config.topics().defaults());
         RetentionClock retentionClock = new RetentionClock(setting.clock());
         return new HeldReplicas(
                 reserve,
                 producers,
+                journal,
                 faults,
                 throttle,
                 fetchers,
@@ -147,6 +167,20 @@ record HeldReplicas(
                 setting.threads().timer(),
                 setting.threads().notes(),
                 setting.threads().upkeep());
+    }
+
+    /**
+     * Stores the feature level of an image. Starts the journal once the directory has its level,
+     * which replays it before the first log is opened (P25). Blocks.
+     */
+    void reachLevelOf(MetadataImage image, BrokerSetting setting) throws IOException {
+        DataDirectory directory = setting.directory();
+        directory.storeFeatureLevel(image.featureLevel());
+        if (directory.featureLevel() >= FeatureLevel.JOURNAL && !journal.isReplayed()) {
+            long diskBytes = setting.environment().files().totalBytes(directory.path());
+            journal.start(
+                    Math.min(setting.config().storage().journalBytes(), diskBytes / DISK_PARTS));
+        }
     }
 
     /** Sets the throttle to the limit in the metadata, or to {@code configured} if it has none. */

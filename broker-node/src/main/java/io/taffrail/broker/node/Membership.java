@@ -182,7 +182,7 @@ final class Membership {
 
         @Override
         public void applyImage(MetadataImage image) throws IOException {
-            setting.directory().storeFeatureLevel(image.featureLevel());
+            held.reachLevelOf(image, setting);
             throttle(image);
             opened = opened || mayOpen(image);
             if (opened) {
@@ -209,7 +209,7 @@ final class Membership {
                 applyImage(image);
                 return;
             }
-            setting.directory().storeFeatureLevel(image.featureLevel());
+            held.reachLevelOf(image, setting);
             throttle(image);
             replicas.applyChanges(image, changes);
         }

@@ -106,7 +106,8 @@ public final class NodeMetrics
                         .register(registry);
         flushLatency =
                 Timer.builder("taffrail.flush.latency")
-                        .description("Time that an fsync of a partition's log took")
+                        .description(
+                                "Time that an fsync of a partition's log or of the journal took")
                         .serviceLevelObjectives(FLUSH_BUCKETS)
                         .register(registry);
         gauge("taffrail.produce.slots", "Open slots of producers", produceSlots);

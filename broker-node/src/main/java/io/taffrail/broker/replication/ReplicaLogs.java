@@ -9,6 +9,7 @@ import io.taffrail.logstore.LogEnvironment;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.recovery.CleanMark;
 import io.taffrail.model.Clock;
@@ -20,6 +21,7 @@ import io.taffrail.model.cluster.StandIn;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
@@ -38,18 +40,26 @@ public final class ReplicaLogs {
     private final Executor flusher;
     private final DiskReserve reserve;
     private final ProducerLimit producers;
+    private final Optional<Journal> journal;
     private final DataDirectory directory;
     private final MetadataVersion appliedAtStart;
     private final Map<String, Long> cleanEndOffsets;
 
-    /** Creates logs whose limit of producers follows the heap. */
+    /** Creates logs without a journal, whose limit of producers follows the heap. */
     ReplicaLogs(
             FileSystem files,
             Clock clock,
             Executor flusher,
             DiskReserve reserve,
             DataDirectory directory) {
-        this(files, clock, flusher, reserve, new ProducerLimit(ProducerLimit.auto()), directory);
+        this(
+                files,
+                clock,
+                flusher,
+                reserve,
+                new ProducerLimit(ProducerLimit.auto()),
+                Optional.empty(),
+                directory);
     }
 
     /**
@@ -61,12 +71,14 @@ public final class ReplicaLogs {
             Executor flusher,
             DiskReserve reserve,
             ProducerLimit producers,
+            Optional<Journal> journal,
             DataDirectory directory) {
         this.files = files;
         this.clock = clock;
         this.flusher = flusher;
         this.reserve = reserve;
         this.producers = producers;
+        this.journal = journal;
         this.directory = directory;
         this.appliedAtStart = directory.appliedMetadata();
         this.cleanEndOffsets =
@@ -109,7 +121,7 @@ public final class ReplicaLogs {
             throws IOException {
         Long cleanEnd = cleanEndOffsets.get(partition.directoryName());
         return PartitionLog.open(
-                new LogEnvironment(files, clock, flusher, reserve, listener, producers),
+                new LogEnvironment(files, clock, flusher, reserve, listener, producers, journal),
                 pathOf(partition),
                 partition,
                 config,

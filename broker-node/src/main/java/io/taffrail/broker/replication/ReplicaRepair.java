@@ -65,7 +65,7 @@ final class ReplicaRepair {
                 return;
             }
             if (log.isPresent()) {
-                log.get().abandon();
+                log.get().discard();
             }
             // Do not set it aside: a stray could come back later and be taken for the complete log.
             logs.delete(partition);

@@ -2,6 +2,7 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.storage.DataDirectoryException;
+import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
@@ -346,7 +347,9 @@ public final class Replicas {
         steps.run(
                 nameOf(replica),
                 () -> {
-                    abandonLog(replica);
+                    if (replica.log().isPresent()) {
+                        release(replica.log().get());
+                    }
                     logs.setAside(partition);
                     LOG.info(
                             "{}: set the log aside, because the metadata no longer places it here",
@@ -361,7 +364,9 @@ public final class Replicas {
         steps.run(
                 nameOf(replica),
                 () -> {
-                    abandonLog(replica);
+                    if (replica.log().isPresent()) {
+                        replica.log().get().discard();
+                    }
                     environment.blocking().execute(() -> deleteFiles(partition));
                 });
     }
@@ -382,10 +387,16 @@ public final class Replicas {
         unsettled.remove(replica);
     }
 
-    private static void abandonLog(LocalReplica replica) throws IOException {
-        if (replica.log().isPresent()) {
-            replica.log().get().abandon();
+    /** Closes a log that may return. Forces it first, because the journal will drop its records. */
+    private static void release(PartitionLog log) throws IOException {
+        try {
+            if (log.config().flush() == FlushPolicy.COMMIT) {
+                log.flush();
+            }
+        } catch (IOException e) {
+            LOG.debug("{}: cannot force the log, so the journal keeps it", log.partition(), e);
         }
+        log.abandon();
     }
 
     // Stopping

@@ -185,6 +185,11 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
+    /** Returns the highest feature level that is stored. */
+    public int featureLevel() {
+        return properties.formatVersion();
+    }
+
     /** Returns the broker epoch of the last registration (P2), or empty before the first. */
     public OptionalLong brokerEpoch() {
         return state.epoch();

@@ -5,6 +5,7 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.LogStep;
 import io.taffrail.logstore.inspect.LogWalk;
+import io.taffrail.logstore.journal.JournalReplay;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.cluster.DirectoryId;
@@ -95,12 +96,13 @@ public final class StoppedDirectory implements Closeable {
     }
 
     /**
-     * Returns the report on this directory. Reads the end of each log.
+     * Returns the report on this directory. Replays the journal, and reads the end of each log.
      *
      * @param controllerVersion last entry in {@link #raftDirectory}
      */
     public Survivor report(Optional<MetadataVersion> controllerVersion, long nowMs)
             throws IOException {
+        JournalReplay.run(files, path, path.resolve(DataDirectory.LOGS));
         List<Survivor.Log> logs = new ArrayList<>();
         for (Path directory : files.list(path.resolve(DataDirectory.LOGS))) {
             Optional<TopicPartition> partition = partitionOf(directory);

@@ -85,6 +85,7 @@ final class NodeConfigTest {
                     "cluster.max.replicas=72",
                     "data.dir=/srv/taffrail",
                     "disk.reserve.bytes=7",
+                    "journal.bytes=70000",
                     "auto.replace.lost.disk=true",
                     "retention.interval.ms=8",
                     "compaction.interval.ms=9",
@@ -156,6 +157,7 @@ final class NodeConfigTest {
                                 new StorageConfig(
                                         Path.of("./data"),
                                         256 << 20,
+                                        256 << 20,
                                         Duration.ofSeconds(30),
                                         Duration.ofSeconds(15),
                                         Duration.ofSeconds(30),
@@ -207,6 +209,7 @@ final class NodeConfigTest {
                                 new StorageConfig(
                                         Path.of("/srv/taffrail"),
                                         7,
+                                        70_000,
                                         Duration.ofMillis(8),
                                         Duration.ofMillis(9),
                                         Duration.ofMillis(10),

@@ -80,7 +80,7 @@ class PowerCutTest {
     @Test
     void convictsADiskThatForcesNothing() throws Exception {
         startNode(11);
-        disk.ignoreForce(file -> file.toString().contains("logs"));
+        disk.ignoreForce(file -> file.toString().contains("logs") || file.endsWith("journal"));
         loseAll(topic().withConfig("recovery", "last-leader")); // it may know what it lost
         assertThat(HistoryChecker.check(history))
                 .isNotEmpty()

@@ -53,19 +53,18 @@ final class PlantedBugsSimulationTest {
      */
     private static long knownSeed(PlantedBug bug) {
         return switch (bug) {
-            case STALE_ACKNOWLEDGEMENT -> 269;
-            case BROKER_EPOCH_IGNORED -> 88;
-            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 8;
+            case STALE_ACKNOWLEDGEMENT -> 180;
             case DUPLICATE_ANSWERED_EARLY -> 2;
             case TORN_TAIL_TAKEN_FOR_HARMLESS -> 13;
-            case ACKNOWLEDGED_BEFORE_FSYNC -> 3;
-            case LEADER_EPOCH_IGNORED -> 9;
-            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> 4;
-            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 15;
-            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 4;
             case TOMBSTONES_WAIT_FOR_NOBODY -> 6;
-            case COMMITTED_RECORDS_TRUNCATED -> 32;
-            case NO_FSYNC_AFTER_RECOVERY -> 5;
+            case LEADER_EPOCH_IGNORED -> 7;
+            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 10;
+            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 26;
+            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 2;
+            case NO_TRUNCATION -> 3;
+            case NO_FSYNC_AFTER_RECOVERY -> 12;
+            case COMMITTED_RECORDS_TRUNCATED -> 8;
+            case BROKER_EPOCH_IGNORED -> 133;
             default -> 1;
         };
     }

@@ -30,6 +30,7 @@ public final class SimBroker extends SimNode {
     static final Path DATA = Path.of("/data");
 
     private static final long RESERVE_BYTES = 1L << 20;
+    private static final long JOURNAL_BYTES = 256 << 10; // small, so that it fills and wraps
     private static final long ROOM_BYTES = 1L << 40;
     private static final int LAG_MS = 2000; // below the session timeout: leaders shrink ISRs, too
     private static final Duration RESTART = Duration.ofSeconds(1);
@@ -65,7 +66,8 @@ public final class SimBroker extends SimNode {
     private SimulatedDisk newDisk() {
         SimulatedDisk made = new SimulatedDisk(world().random().nextLong());
         switch (bug) {
-            case ACKNOWLEDGED_BEFORE_FSYNC -> made.ignoreForce(SimBroker::isOfLog);
+            case ACKNOWLEDGED_BEFORE_FSYNC ->
+                    made.ignoreForce(path -> isOfLog(path) || path.endsWith("journal"));
             case NO_FSYNC_AFTER_RECOVERY -> made.ignoreForce(path -> isOfLog(path) && !isReady());
             default -> {}
         }
@@ -87,6 +89,7 @@ public final class SimBroker extends SimNode {
                             "data.dir=" + DATA,
                             "api.listen=" + host().address(),
                             "disk.reserve.bytes=" + RESERVE_BYTES,
+                            "journal.bytes=" + JOURNAL_BYTES,
                             "replica.lag.ms=" + LAG_MS,
                             "scrub.interval.ms=500",
                             "checkpoint.interval.ms=2000",

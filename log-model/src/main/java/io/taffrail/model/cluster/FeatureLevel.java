@@ -37,6 +37,9 @@ public final class FeatureLevel {
      */
     public static final int LAST_SUSPECTS = 3;
 
+    /** Level at which small appends become durable in the journal of the data directory (P25). */
+    public static final int JOURNAL = 3;
+
     /** Highest level that this software supports. */
     public static final int MAX = 3;
 
