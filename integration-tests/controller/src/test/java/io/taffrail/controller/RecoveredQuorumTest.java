@@ -49,7 +49,11 @@ class RecoveredQuorumTest {
 
             quorum.start(1);
             quorum.start(2);
-            for (int nodeId : List.of(1, 2)) {
+            // A follower asks for a successor only once its leader's process has ended.
+            TestQuorum.await(
+                    () -> quorum.node(1).death.isDone() || quorum.node(2).death.isDone(),
+                    "one of them has found the successor");
+            for (int nodeId : quorum.node(1).death.isDone() ? List.of(1, 2) : List.of(2, 1)) {
                 assertThat(
                                 quorum.node(nodeId)
                                         .death
