@@ -114,8 +114,15 @@ public final class PartitionLog implements AutoCloseable {
                         config.timestampType(),
                         config.indexIntervalBytes(),
                         environment.producers().max());
-        boolean replayed = environment.journal().filter(Journal::isReplayed).isPresent();
-        RecoveredLog recovered = LogRecovery.run(context, config.flush(), cleanEndOffset, replayed);
+        Optional<String> notReplayed =
+                environment
+                        .journal()
+                        .map(Journal::notReplayed)
+                        .orElse(
+                                Optional.of(
+                                        "only its node can replay it. Start that node, and stop it with SIGTERM"));
+        RecoveredLog recovered =
+                LogRecovery.run(context, config.flush(), cleanEndOffset, notReplayed);
         recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
         return new PartitionLog(environment, files, context, config, recovered);
     }

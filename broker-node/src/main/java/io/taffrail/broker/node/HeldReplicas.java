@@ -176,7 +176,7 @@ record HeldReplicas(
     void reachLevelOf(MetadataImage image, BrokerSetting setting) throws IOException {
         DataDirectory directory = setting.directory();
         directory.storeFeatureLevel(image.featureLevel());
-        if (directory.featureLevel() >= FeatureLevel.JOURNAL && !journal.isReplayed()) {
+        if (directory.featureLevel() >= FeatureLevel.JOURNAL && !journal.isStarted()) {
             long diskBytes = setting.environment().files().totalBytes(directory.path());
             journal.start(
                     Math.min(setting.config().storage().journalBytes(), diskBytes / DISK_PARTS));

@@ -183,6 +183,20 @@ class JournalTest {
     }
 
     @Test
+    void aReplayThatFailsKeepsTheJournalAndItsLogsClosed() throws IOException {
+        appendToAll();
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.failNext(Operation.matching(Kind.FORCE, "*.log"), new IOException("bad sector"));
+
+        assertThatThrownBy(this::start).hasMessageContaining("its replay failed: bad sector");
+        acknowledge(open(LOG_COUNT), "a new log works");
+        node.journal.close();
+
+        cutPowerAndStart();
+        requireAll(Outcome.CLEAN, 2);
+    }
+
+    @Test
     void logsForceThemselvesAfterAnFsyncOfTheJournalFailed() throws IOException {
         appendToAll();
         disk.failNext(Operation.matching(Kind.FORCE, "journal"), new IOException("bad sector"));

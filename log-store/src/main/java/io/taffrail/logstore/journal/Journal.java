@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -59,7 +60,7 @@ public final class Journal {
         PAUSED,
         /** Takes no records before a restart. A checkpoint empties it. */
         FAILED,
-        /** A log cannot be forced, so its records must stay for the next replay (P18). */
+        /** Takes no records and keeps its files, which the next start replays (P18). */
         KEPT,
         CLOSED
     }
@@ -78,6 +79,7 @@ public final class Journal {
     /** Held while the file changes. Taken before {@link #lock}. */
     private final Object fileLock = new Object();
 
+    private volatile Optional<String> notReplayed = Optional.of("it has not been replayed yet");
     private volatile JournalFile file;
     private volatile long roundBeganNanos;
     private volatile boolean inRound;
@@ -125,10 +127,29 @@ public final class Journal {
      * log that depends on the journal is opened. Blocks.
      *
      * @param maxBytes size of the journal's file; it has at least one page of 4 KiB
-     * @throws IOException if the replay failed; it may be repeated
+     * @throws ResourceExhaustedException if the replay lacked space or file descriptors; it may be
+     *     repeated
      */
     public void start(long maxBytes) throws IOException {
-        boolean intact = JournalReplay.run(files, directory, logsDirectory);
+        boolean intact;
+        try {
+            intact = JournalReplay.run(files, directory, logsDirectory);
+        } catch (ResourceExhaustedException e) {
+            throw e;
+        } catch (IOException e) {
+            LOG.error(
+                    "cannot replay the journal in {}, so the logs that need it stay closed",
+                    directory,
+                    e);
+            notReplayed =
+                    Optional.of(
+                            "its replay failed: "
+                                    + e.getMessage()
+                                    + ". Repair the disk, and restart the node");
+            moveTo(State.KEPT);
+            return;
+        }
+        notReplayed = Optional.empty();
         int blocks = Math.toIntExact(Math.max(1, maxBytes / Block.PAGE_BYTES) * Block.PER_PAGE);
         JournalStart old =
                 JournalStart.read(files, directory).orElse(new JournalStart(0, blocks, 0));
@@ -191,9 +212,15 @@ public final class Journal {
         }
     }
 
-    /** Returns whether the records of earlier processes are in their segments. */
-    public boolean isReplayed() {
+    public boolean isStarted() {
         return state() != State.NEW;
+    }
+
+    /**
+     * Returns why records of earlier processes may not be in their segments, or empty if they are.
+     */
+    public Optional<String> notReplayed() {
+        return notReplayed;
     }
 
     /** Returns whether the journal takes records while it has room. */

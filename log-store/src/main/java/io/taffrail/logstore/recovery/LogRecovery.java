@@ -76,7 +76,8 @@ public final class LogRecovery {
      *
      * @param cleanEndOffset log end in the mark of the last clean shutdown, if there is a valid one
      *     (P3)
-     * @param replayed whether the journal of the log's data directory has been replayed
+     * @param notReplayed why the journal of the log's data directory has not been replayed; empty
+     *     if it has
      * @throws NewerFormatException if an entry has a newer format than this version can read
      * @throws IOException if the log needs that replay, or cannot be read or written
      */
@@ -84,16 +85,17 @@ public final class LogRecovery {
             SegmentContext context,
             FlushPolicy flush,
             OptionalLong cleanEndOffset,
-            boolean replayed)
+            Optional<String> notReplayed)
             throws IOException {
-        return new LogRecovery(context, flush).run(cleanEndOffset, replayed);
+        return new LogRecovery(context, flush).run(cleanEndOffset, notReplayed);
     }
 
-    private RecoveredLog run(OptionalLong cleanEndOffset, boolean replayed) throws IOException {
+    private RecoveredLog run(OptionalLong cleanEndOffset, Optional<String> notReplayed)
+            throws IOException {
         removeUnfinishedFiles();
         CompactionSwap.recover(context, notes);
         readClaims(cleanEndOffset);
-        checkJournal(replayed);
+        checkJournal(notReplayed);
         openSegments(segmentBases());
         ProducerStates producers = ProducerRecovery.atEnd(context, segments, notes);
         deleteBelowLogStart(producers);
@@ -152,14 +154,13 @@ public final class LogRecovery {
         endOffset = checkpoint.logStartOffset();
     }
 
-    private void checkJournal(boolean replayed) throws IOException {
+    private void checkJournal(Optional<String> notReplayed) throws IOException {
         if (checkpoint.dependsOnJournal()) {
-            if (!replayed) {
+            if (notReplayed.isPresent()) {
                 throw new IOException(
                         context.directory()
-                                + " was not closed by its node, so its last records may only be in"
-                                + " the journal of the data directory. Start that node, and stop it"
-                                + " with SIGTERM");
+                                + " was not closed, so its last records may only be in the journal, and "
+                                + notReplayed.get());
             }
             closedInOrder = false;
         }
