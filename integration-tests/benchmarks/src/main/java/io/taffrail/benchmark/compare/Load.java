@@ -9,7 +9,6 @@ import java.util.Random;
  *
  * @param fsync whether Taffrail forces records to disk before it acknowledges them. Kafka never
  *     does
- * @param keyed whether the client chooses partitions by the records' keys, and a group reads them
  */
 record Load(
         int recordBytes,
@@ -17,21 +16,20 @@ record Load(
         int lingerMs,
         int partitions,
         boolean fsync,
-        boolean zstd,
-        boolean keyed) {
-    static final Load BULK = new Load(1000, 256 << 10, 5, 1, false, false, false);
-    static final Load SMALL_BATCHES = new Load(1000, 16 << 10, 5, 1, false, false, false);
-    static final Load SMALL_RECORDS = new Load(100, 256 << 10, 5, 1, false, false, false);
-    static final Load COMPRESSED = new Load(1000, 256 << 10, 5, 1, false, true, false);
-    static final Load PROMPT = new Load(1000, 16 << 10, 0, 1, true, false, false);
-    static final Load KEYED = new Load(1000, 128 << 10, 5, 100, true, false, true);
+        boolean zstd) {
+    static final Load BULK = new Load(1000, 256 << 10, 5, 1, false, false);
+    static final Load SMALL_BATCHES = new Load(1000, 16 << 10, 5, 1, false, false);
+    static final Load SMALL_RECORDS = new Load(100, 256 << 10, 5, 1, false, false);
+    static final Load COMPRESSED = new Load(1000, 256 << 10, 5, 1, false, true);
+    static final Load PROMPT = new Load(1000, 16 << 10, 0, 1, true, false);
+    static final Load KEYED = new Load(1000, 128 << 10, 5, 100, true, false);
 
     Load withFsync() {
-        return new Load(recordBytes, batchBytes, lingerMs, partitions, true, zstd, keyed);
+        return new Load(recordBytes, batchBytes, lingerMs, partitions, true, zstd);
     }
 
     Load withPartitions(int count) {
-        return new Load(recordBytes, batchBytes, lingerMs, count, fsync, zstd, keyed);
+        return new Load(recordBytes, batchBytes, lingerMs, count, fsync, zstd);
     }
 
     /** Returns the key of the record with this number. */
