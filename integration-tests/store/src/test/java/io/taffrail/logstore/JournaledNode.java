@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 
-/** One process with a journal and logs. Its rounds of fsync run only when the test runs them. */
+/**
+ * Simulated node with a journal and logs. It queues rounds of fsync until the test calls {@link
+ * #runOne} or {@link #runAll}. Not thread-safe.
+ */
 final class JournaledNode {
     static final Path DATA = Path.of("/data");
     static final Path LOGS = DATA.resolve("logs");

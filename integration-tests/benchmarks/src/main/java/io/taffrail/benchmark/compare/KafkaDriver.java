@@ -108,7 +108,7 @@ final class KafkaDriver implements Client {
 
     /**
      * Returns a buffer with room for four batches of each partition, and at least the default. Each
-     * batch takes its whole size there, so a smaller buffer makes the producer wait at any rate.
+     * batch takes its whole size there, even if it holds only one record.
      */
     private static long bufferBytes(Load load) {
         return Math.max(32 << 20, 4L * load.partitions() * load.batchBytes());
