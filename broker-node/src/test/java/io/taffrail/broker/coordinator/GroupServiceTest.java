@@ -256,6 +256,13 @@ class GroupServiceTest {
                 .build();
     }
 
+    /** Returns a commit to which the review in the background has no epoch to add (G16). */
+    private static CommitRequest commitWithEpoch(GroupPosition position, long offset) {
+        CommitRequest.Builder request = commit(position, offset).toBuilder();
+        request.getPositionsBuilder(0).getPositionBuilder().setLeaderEpoch(0);
+        return request.build();
+    }
+
     private static CommitResponse await(CompletableFuture<CommitResponse> answer) throws Exception {
         return answer.get(10, TimeUnit.SECONDS);
     }
@@ -305,7 +312,7 @@ class GroupServiceTest {
         String memberId = client.next().getJoined().getMemberId();
         List<GroupPosition> owned = client.assigned(PARTITIONS);
         assertThat(
-                        await(groups.commit(commit(owned.get(0), 7), Optional.empty()))
+                        await(groups.commit(commitWithEpoch(owned.get(0), 7), Optional.empty()))
                                 .getResults(0)
                                 .getCode())
                 .isZero();
@@ -321,7 +328,7 @@ class GroupServiceTest {
         assertThat(again.next().hasChanges()).as("nothing is lost").isFalse();
         assertThat(leader.logEndOffset()).as("no write").isEqualTo(endOffset);
         assertThat(
-                        await(groups.commit(commit(owned.get(0), 8), Optional.empty()))
+                        await(groups.commit(commitWithEpoch(owned.get(0), 8), Optional.empty()))
                                 .getResults(0)
                                 .getCode())
                 .isZero();
