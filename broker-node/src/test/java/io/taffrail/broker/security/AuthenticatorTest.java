@@ -19,13 +19,12 @@ import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import com.sun.net.httpserver.HttpServer;
+import io.taffrail.broker.testing.LoopbackHttp;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.testsupport.SimulatedClock;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -64,7 +63,7 @@ class AuthenticatorTest {
     void start() throws Exception {
         key = newKey("first");
         publish(new JWKSet(key));
-        issuer = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        issuer = LoopbackHttp.create();
         issuer.createContext(
                 "/",
                 request -> {
