@@ -292,6 +292,7 @@ final class BuggyCoordinator {
                                                         .isEmpty())
                         .toList(),
                 batch.reset(),
-                batch.skipped());
+                batch.skipped(),
+                batch.assigned());
     }
 }

@@ -135,7 +135,8 @@ public final class BuggyRules implements CoordinatorRules {
             return withheld.getOrDefault(state, List.of());
         }
         return bug == GroupBug.START_NOT_STORED
-                ? BuggyCoordinator.withoutStarts(new Batch(decided, Set.of(), Set.of())).records()
+                ? BuggyCoordinator.withoutStarts(new Batch(decided, Set.of(), Set.of(), List.of()))
+                        .records()
                 : decided;
     }
 }

@@ -3,6 +3,7 @@ package io.taffrail.broker.group;
 
 import static io.taffrail.model.Invariants.check;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -21,9 +22,13 @@ public final class GroupChecks {
      *
      * @param reset partitions that were reset, and whose records must be processed again
      * @param skipped partitions whose positions another program moved forward
+     * @param assigned grants that the decision sends to members
      */
     public record Batch(
-            List<GroupRecord> records, Set<PartitionId> reset, Set<PartitionId> skipped) {
+            List<GroupRecord> records,
+            Set<PartitionId> reset,
+            Set<PartitionId> skipped,
+            List<Progress> assigned) {
         public static Batch of(List<Event> events, Decision decision) {
             Set<PartitionId> reset = new HashSet<>();
             Set<PartitionId> skipped = new HashSet<>();
@@ -36,7 +41,13 @@ public final class GroupChecks {
                     skipped.add(commit.positions().get(0).partition());
                 }
             }
-            return new Batch(decision.records(), reset, skipped);
+            List<Progress> assigned = new ArrayList<>();
+            for (Message message : decision.messages()) {
+                if (message instanceof Message.Changed changed) {
+                    assigned.addAll(changed.assigned());
+                }
+            }
+            return new Batch(decision.records(), reset, skipped, assigned);
         }
     }
 
@@ -52,6 +63,7 @@ public final class GroupChecks {
 
     private final Predicate<PartitionId> exists;
     private final Map<Use, String> owners = new HashMap<>();
+    private final Set<Use> replacedAtOnce = new HashSet<>();
     private final Map<PartitionId, Claim> last = new HashMap<>();
     private final Map<PartitionId, Base> bases = new HashMap<>();
     private final Map<PartitionId, Map<Long, Long>> processed = new HashMap<>();
@@ -66,8 +78,9 @@ public final class GroupChecks {
 
     /** Called when a member starts at a position that it was assigned. */
     public void assigned(Progress progress) {
+        Use use = new Use(progress.partition(), progress.grant());
         check(
-                owners.containsKey(new Use(progress.partition(), progress.grant())),
+                owners.containsKey(use) || replacedAtOnce.contains(use),
                 "G6: %s was assigned, but is not committed",
                 progress);
         bases.putIfAbsent(
@@ -90,6 +103,17 @@ public final class GroupChecks {
             committed = committed.apply(record);
             if (record instanceof GroupRecord.OfPartition claim) {
                 committed(claim.partition(), claim.value(), batch);
+                noteReplaced(claim, batch.assigned());
+            }
+        }
+    }
+
+    /** Notes the grants that a later event of the same decision has replaced or deleted (G6). */
+    private void noteReplaced(GroupRecord.OfPartition record, List<Progress> assigned) {
+        for (Progress sent : assigned) {
+            if (sent.partition().equals(record.partition())
+                    && record.value().filter(claim -> claim.grant() <= sent.grant()).isEmpty()) {
+                replacedAtOnce.add(new Use(sent.partition(), sent.grant()));
             }
         }
     }

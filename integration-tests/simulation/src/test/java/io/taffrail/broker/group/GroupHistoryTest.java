@@ -41,6 +41,12 @@ class GroupHistoryTest {
         holds(LongStream.range(first, first + SEEDS / SLICES));
     }
 
+    /** This history resets a position and deletes its topic in one decision. */
+    @Test
+    void aGrantThatItsOwnDecisionReplacesNeedsNoRecord() {
+        holds(LongStream.of(226));
+    }
+
     @Test
     @Tag("soak")
     void theInvariantsHoldInAllHistories() {
