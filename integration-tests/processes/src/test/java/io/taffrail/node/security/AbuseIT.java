@@ -84,7 +84,7 @@ class AbuseIT {
         int logged = node.process().log().length();
         try (RudeConnection connection = connect(rude)) {
             // Before 30 s, after which the unanswered pings would close it too.
-            Assertions.assertTimeout(
+            Assertions.assertTimeoutPreemptively(
                     Duration.ofSeconds(25),
                     () ->
                             assertThatThrownBy(

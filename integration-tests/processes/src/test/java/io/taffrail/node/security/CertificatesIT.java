@@ -159,8 +159,12 @@ class CertificatesIT {
         Deadline.await(
                 "the certificate has expired", () -> Instant.now().isAfter(expiry.plusMillis(1)));
 
+        int logged = node.log().length();
         assertThatThrownBy(() -> connect(sessions, raft).close()).isInstanceOf(IOException.class);
-        Deadline.await("the refusal is logged", () -> node.log().contains("CN=node expired at"));
+        Deadline.await(
+                "the refusal is logged",
+                () -> node.log().substring(logged).contains("Raft handshake"));
+        assertThat(node.log().substring(logged)).contains("CN=node expired at");
     }
 
     private static SSLContext nodeUntil(Instant expiry) throws Exception {
