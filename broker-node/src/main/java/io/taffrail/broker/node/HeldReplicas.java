@@ -18,6 +18,7 @@ import io.taffrail.broker.replication.stream.FollowerIdentity;
 import io.taffrail.broker.replication.stream.LeaderChannels;
 import io.taffrail.broker.replication.stream.ReplicaFetchers;
 import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.broker.stream.HandOvers;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.journal.Journal;
@@ -81,7 +82,7 @@ record HeldReplicas(
                         setting.directory().path(),
                         setting.directory().logsDirectory(),
                         setting.clock(),
-                        setting.threads().flushers(),
+                        HandOvers.around(setting.threads().flushers()),
                         flushes::flushed);
         FaultReporter faults =
                 new FaultReporter(

@@ -2,6 +2,8 @@
 package io.taffrail.broker.node;
 
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import io.taffrail.broker.stream.BatchingExecutor;
+import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -50,8 +52,18 @@ final class NodeThreads implements AutoCloseable {
 
     NodeExecutors executors() {
         return new NodeExecutors(
-                timer, session, metadata, upkeep, notes, groups, flushers, workers, fetchers,
-                appenders, readers, blocking);
+                timer,
+                session,
+                metadata,
+                upkeep,
+                notes,
+                groups,
+                flushers,
+                workers,
+                fetchers,
+                new BatchingExecutor(appenders, timer, Clock.SYSTEM),
+                readers,
+                blocking);
     }
 
     private static ThreadFactory named(String name) {

@@ -64,7 +64,7 @@ public final class StreamThread implements Executor {
      */
     public void run(Runnable task) {
         if (loop != null && loop.inEventLoop()) {
-            task.run();
+            HandOvers.together(task);
         } else {
             execute(task);
         }
@@ -74,11 +74,13 @@ public final class StreamThread implements Executor {
     @Override
     public void execute(Runnable task) {
         tasks.add(task);
-        schedule();
+        if (!scheduled.get()) {
+            HandOvers.submit(this::schedule);
+        }
     }
 
     private void schedule() {
-        if (!scheduled.compareAndSet(false, true)) {
+        if (tasks.isEmpty() || !scheduled.compareAndSet(false, true)) {
             return;
         }
         AtomicBoolean due = new AtomicBoolean(true);
@@ -87,7 +89,7 @@ public final class StreamThread implements Executor {
                     () -> {
                         if (due.compareAndSet(true, false)
                                 || scheduled.compareAndSet(false, true)) {
-                            runAll();
+                            HandOvers.together(this::runAll);
                         }
                     });
         } catch (RejectedExecutionException e) {

@@ -96,7 +96,7 @@ public final class Journal {
     private long next; // first block of the next round
     private long durableEnd; // block after the last round that was forced
     private long forcedBytes;
-    private boolean roundsRun;
+    private boolean roundRuns;
     private boolean checkpointRuns;
     private boolean emptied; // no record was added since the files were emptied
 
@@ -264,32 +264,30 @@ public final class Journal {
     /** Starts a round for the records that were added, unless one is due already. */
     public void flush() {
         synchronized (lock) {
-            if (roundsRun || waiting.isEmpty()) {
+            if (roundRuns || waiting.isEmpty()) {
                 return;
             }
-            roundsRun = true;
+            roundRuns = true;
         }
-        executor.execute(this::runRounds);
+        executor.execute(this::runAndContinue);
     }
 
-    private void runRounds() {
-        while (runRound()) {
-            checkpointIfDue();
+    /** Runs a round. The next one is a task of its own, so that the callers hear of this first. */
+    private void runAndContinue() {
+        runRound();
+        synchronized (lock) {
+            roundRuns = false;
         }
+        flush();
         checkpointIfDue(); // a failed journal is emptied only after its last round
     }
 
-    /** Runs a round. Returns false if there were no records for one. */
-    private boolean runRound() {
+    private void runRound() {
         List<Request> round;
         JournalStart ring;
         long first;
         long end;
         synchronized (lock) {
-            roundsRun = !waiting.isEmpty();
-            if (!roundsRun) {
-                return false;
-            }
             round = waiting;
             waiting = new ArrayList<>();
             ring = start;
@@ -300,7 +298,7 @@ public final class Journal {
         }
         if (!write(ring, first, round)) {
             round.forEach(Request::failed);
-            return true;
+            return;
         }
         synchronized (lock) {
             durableEnd = end;
@@ -309,7 +307,6 @@ public final class Journal {
             forcedBytes = Math.max(forcedBytes, reached);
         }
         round.forEach(Request::durable);
-        return true;
     }
 
     private boolean write(JournalStart ring, long first, List<Request> round) {
@@ -354,7 +351,7 @@ public final class Journal {
             boolean due =
                     switch (state) {
                         case RUNNING -> durableEnd - start.first() >= start.blocks() / 2;
-                        case PAUSED, FAILED -> !emptied && !roundsRun && waiting.isEmpty();
+                        case PAUSED, FAILED -> !emptied && !roundRuns && waiting.isEmpty();
                         case NEW, KEPT, CLOSED -> false;
                     };
             if (checkpointRuns || !due) {
@@ -374,7 +371,7 @@ public final class Journal {
             inCheckpoint = forced;
             holders.clear();
             moved = new JournalStart(durableEnd, start.blocks(), forcedBytes);
-            stopped = state != State.RUNNING && !roundsRun && waiting.isEmpty();
+            stopped = state != State.RUNNING && !roundRuns && waiting.isEmpty();
         }
         var unused =
                 HolderForcing.force(forced)
@@ -387,7 +384,10 @@ public final class Journal {
         boolean freed = false;
         synchronized (startLock) {
             if (failure != null) {
-                LOG.debug("a log cannot be forced, so the journal keeps its records", failure);
+                LOG.warn(
+                        "a log cannot be forced, so the journal in {} keeps its records, and each log has its own fsyncs until the node is restarted: {}",
+                        directory,
+                        failure.getMessage());
                 moveTo(State.KEPT);
             } else if (state() != State.CLOSED) {
                 freed = free(moved, stopped);

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.stream;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Wake-ups of other threads that one thread collects during a piece of work, and does at its end. A
+ * thread that is woken for the first of many small tasks sleeps again before the second, so each of
+ * them would cost a wake-up, a message and a write to a socket. Thread-safe.
+ */
+public final class HandOvers {
+    private static final Logger LOG = LoggerFactory.getLogger(HandOvers.class);
+    private static final ThreadLocal<HandOvers> CURRENT = new ThreadLocal<>();
+
+    private List<Runnable> collected = new ArrayList<>(); // guarded by this
+
+    /** Runs work and then its hand-overs. The work must not block after it has submitted one. */
+    public static void together(Runnable work) {
+        if (CURRENT.get() == null) {
+            new HandOvers().collectDuring(work);
+        } else {
+            work.run();
+        }
+    }
+
+    /** Runs a hand-over at the end of this thread's work, or at once if it collects none. */
+    static void submit(Runnable handOver) {
+        HandOvers current = CURRENT.get();
+        if (current == null) {
+            handOver.run();
+        } else {
+            current.add(handOver);
+        }
+    }
+
+    /**
+     * Returns an executor that hands its tasks to {@code threads} with the caller's other
+     * hand-overs, and runs each of them {@link #together}.
+     */
+    public static Executor around(Executor threads) {
+        return task -> submit(() -> threads.execute(() -> together(task)));
+    }
+
+    private synchronized void add(Runnable handOver) {
+        collected.add(handOver);
+    }
+
+    void collectDuring(Runnable work) {
+        CURRENT.set(this);
+        try {
+            work.run();
+        } finally {
+            CURRENT.set(null);
+            release();
+        }
+    }
+
+    /** Runs the hand-overs that were collected so far. From any thread. */
+    void release() {
+        for (Runnable handOver : takeAll()) {
+            try {
+                handOver.run();
+            } catch (RejectedExecutionException e) {
+                // The node stops, and the calls that wait for this task end with it.
+            } catch (RuntimeException | Error e) { // for example, no thread could be started
+                LOG.error("cannot start a task", e);
+            }
+        }
+    }
+
+    private synchronized List<Runnable> takeAll() {
+        if (collected.isEmpty()) {
+            return List.of();
+        }
+        List<Runnable> all = collected;
+        collected = new ArrayList<>();
+        return all;
+    }
+}

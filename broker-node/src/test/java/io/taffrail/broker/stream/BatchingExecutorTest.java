@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.stream;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.broker.testing.Eventually;
+import io.taffrail.model.Clock;
+import io.taffrail.testsupport.SimulatedClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class BatchingExecutorTest {
+    private final ExecutorService threads = Executors.newFixedThreadPool(2);
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private final Clock standing = new SimulatedClock();
+    private final List<String> events = new CopyOnWriteArrayList<>();
+
+    @AfterEach
+    void stop() {
+        threads.shutdownNow();
+        timer.shutdownNow();
+    }
+
+    private Runnable task(String name) {
+        return () -> {
+            events.add(name);
+            HandOvers.submit(() -> events.add("after " + name));
+        };
+    }
+
+    @Test
+    void handOversFollowTheWholeWorkEvenIfOneOfThemFails() {
+        HandOvers.together(
+                () -> {
+                    HandOvers.submit(
+                            () -> {
+                                throw new RejectedExecutionException();
+                            });
+                    HandOvers.together(task("a"));
+                    task("b").run();
+                });
+        task("c").run();
+
+        assertThat(events).containsExactly("a", "b", "after a", "after b", "c", "after c");
+    }
+
+    @Test
+    void tasksOfOneTurnRunAsOneBatch() {
+        timer.shutdown(); // so that it does not take a slow machine for a hang
+        BatchingExecutor executor = new BatchingExecutor(Runnable::run, timer, standing);
+
+        HandOvers.together(() -> List.of("a", "b").forEach(name -> executor.execute(task(name))));
+
+        assertThat(events).containsExactly("a", "b", "after a", "after b");
+    }
+
+    @Test
+    void aTaskThatHangsDelaysNeitherThoseBeforeItNorThoseBehindIt() throws InterruptedException {
+        List<Runnable> batches = new ArrayList<>();
+        BatchingExecutor executor = new BatchingExecutor(batches::add, timer, standing);
+        Semaphore hang = new Semaphore(0);
+        executor.execute(task("before"));
+        executor.execute(hang::acquireUninterruptibly);
+        executor.execute(task("behind"));
+
+        threads.execute(batches.remove(0));
+        Eventually.until(
+                "the hand-over of the first task",
+                () -> events.contains("after before") && hang.hasQueuedThreads());
+        batches.forEach(threads::execute);
+        Eventually.until("the hand-over of the last task", () -> events.contains("after behind"));
+        hang.release();
+    }
+}
