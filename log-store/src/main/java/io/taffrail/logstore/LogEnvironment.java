@@ -15,6 +15,7 @@ import java.util.concurrent.Executor;
  * @param reserve space that appends leave free on the disk
  * @param producers limit of the idempotent producers that the logs remember
  * @param journal journal that makes small appends durable; without one, each log has its own fsyncs
+ * @param tail memory for {@link PartitionLog#readRecent}, which finds nothing without it
  */
 public record LogEnvironment(
         FileSystem files,
@@ -23,7 +24,8 @@ public record LogEnvironment(
         DiskReserve reserve,
         LogListener listener,
         ProducerLimit producers,
-        Optional<Journal> journal) {
+        Optional<Journal> journal,
+        Optional<TailBuffer> tail) {
     /** Creates an environment without a journal. */
     public LogEnvironment(
             FileSystem files,
@@ -32,7 +34,15 @@ public record LogEnvironment(
             DiskReserve reserve,
             LogListener listener,
             ProducerLimit producers) {
-        this(files, clock, flusher, reserve, listener, producers, Optional.empty());
+        this(
+                files,
+                clock,
+                flusher,
+                reserve,
+                listener,
+                producers,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Creates an environment without a journal, whose limit of producers follows the heap. */

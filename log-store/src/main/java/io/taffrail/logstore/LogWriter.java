@@ -17,7 +17,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 
 /**
  * Appends entries under the log's lock: assigns offsets, begins leader epochs, rolls segments,
@@ -31,12 +30,14 @@ final class LogWriter {
     private final Path directory;
     private final LogSegments segments;
     private final LeaderEpochs epochs;
-    private final Consumer<ByteBuffer[]> onWritten;
+    private final OnWritten onWritten;
     private volatile ProducerStates producers; // expiry does not take the log's lock
 
-    /**
-     * @param onWritten receives the bytes of each append, once they are in the active segment
-     */
+    /** Receiver of the bytes of each append, once they are in the active segment. */
+    interface OnWritten {
+        void accept(long formerEndOffset, ByteBuffer[] appended);
+    }
+
     LogWriter(
             LogEnvironment environment,
             LogConfig config,
@@ -44,7 +45,7 @@ final class LogWriter {
             LogSegments segments,
             LeaderEpochs epochs,
             ProducerStates producers,
-            Consumer<ByteBuffer[]> onWritten) {
+            OnWritten onWritten) {
         this.environment = environment;
         this.config = config;
         this.directory = directory;
@@ -178,6 +179,7 @@ final class LogWriter {
 
     private void write(ByteBuffer[] bytes, List<Segment.EntryHeader> headers) throws IOException {
         Segment active = segments.active();
+        long formerEndOffset = active.endOffset();
         ByteBuffer[] consumed = new ByteBuffer[bytes.length];
         Arrays.setAll(consumed, index -> bytes[index].duplicate());
         try {
@@ -189,7 +191,7 @@ final class LogWriter {
         for (Segment.EntryHeader header : headers) {
             producers.stored(header.buffer(), header.at());
         }
-        onWritten.accept(bytes);
+        onWritten.accept(formerEndOffset, bytes);
     }
 
     private void rollIfDue(long bytes, long endOffset) throws IOException {

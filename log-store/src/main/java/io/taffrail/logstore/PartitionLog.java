@@ -63,6 +63,7 @@ public final class PartitionLog implements AutoCloseable {
     private final Slices slices;
     private final GroupCommit groupCommit;
     private final Optional<JournalCopies> copies;
+    private final Optional<LogTail> tail;
     private final IoTimer forcing;
 
     /** Held inside the lock while the log end falls, so the high watermark cannot pass it. */
@@ -155,7 +156,8 @@ public final class PartitionLog implements AutoCloseable {
                         segments,
                         epochs,
                         recovered.producers(),
-                        this::copyToJournal);
+                        this::onWritten);
+        this.tail = environment.tail().map(LogTail::new);
         this.slices = new Slices(environment.clock());
         this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
@@ -391,7 +393,8 @@ public final class PartitionLog implements AutoCloseable {
         return changing(() -> writer.append(append, from, epochBefore));
     }
 
-    private void copyToJournal(ByteBuffer[] appended) {
+    private void onWritten(long formerEndOffset, ByteBuffer[] appended) {
+        tail.ifPresent(kept -> kept.appended(formerEndOffset, logEndOffset(), appended));
         OptionalLong key = claims.journalKey();
         if (key.isPresent() && config.flush() == FlushPolicy.COMMIT) {
             copies.orElseThrow().copy(segments.active(), appended, key.getAsLong());
@@ -456,6 +459,17 @@ public final class PartitionLog implements AutoCloseable {
     /** Forces all segments, even with {@code flush=os} or copies in the journal. Blocks. */
     public void flush() throws IOException {
         groupCommit.awaitDurable(logEndOffset());
+    }
+
+    /**
+     * Forces the log if the journal may have copies of its entries, whatever the topic's {@code
+     * flush} is by now. Call this before {@link #abandon} in a process that goes on, because the
+     * journal keeps its contents while a log needs them (P25). Blocks.
+     */
+    public void flushIfJournaled() throws IOException {
+        if (claims.journalKey().isPresent()) {
+            flush();
+        }
     }
 
     /**
@@ -544,6 +558,7 @@ public final class PartitionLog implements AutoCloseable {
      * another log can release one.
      */
     public void checkpoint() throws IOException {
+        tail.ifPresent(LogTail::dropOverwritten);
         boolean quiet = logEndOffset() == checkpointedEndOffset;
         if (quiet && groupCommit.durableEndOffset() < logEndOffset()) {
             guard.requireOpen();
@@ -583,6 +598,17 @@ public final class PartitionLog implements AutoCloseable {
      */
     public LogReadResult read(long fromOffset, long endOffset, int maxBytes) throws IOException {
         return reader.read(fromOffset, endOffset, maxBytes);
+    }
+
+    /**
+     * Returns small appends from memory, if one began at {@code fromOffset} and is still there: as
+     * many as lie below {@code endOffset} and fit into {@code maxBytes}. Otherwise the caller must
+     * {@link #read}. Never waits for the disk.
+     */
+    public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
+        return fromOffset < logStartOffset() || !damage().isEmpty()
+                ? Optional.empty()
+                : tail.flatMap(kept -> kept.read(fromOffset, endOffset, maxBytes));
     }
 
     /**
@@ -787,6 +813,7 @@ public final class PartitionLog implements AutoCloseable {
 
     private void shorten(LogGuard.Change change) throws IOException {
         synchronized (shortening) {
+            tail.ifPresent(LogTail::clear);
             files.patiently(context.directory(), change);
         }
     }

@@ -8,6 +8,7 @@ import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogEnvironment;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.TailBuffer;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
@@ -35,6 +36,10 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaLogs {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogs.class);
 
+    /** Holds more than a second of the traffic at which batches are small. */
+    private static final long TAIL_BYTES = Math.min(8 << 20, Runtime.getRuntime().maxMemory() / 64);
+
+    private final TailBuffer tail = new TailBuffer(TAIL_BYTES);
     private final FileSystem files;
     private final Clock clock;
     private final Executor flusher;
@@ -121,7 +126,15 @@ public final class ReplicaLogs {
             throws IOException {
         Long cleanEnd = cleanEndOffsets.get(partition.directoryName());
         return PartitionLog.open(
-                new LogEnvironment(files, clock, flusher, reserve, listener, producers, journal),
+                new LogEnvironment(
+                        files,
+                        clock,
+                        flusher,
+                        reserve,
+                        listener,
+                        producers,
+                        journal,
+                        Optional.of(tail)),
                 pathOf(partition),
                 partition,
                 config,

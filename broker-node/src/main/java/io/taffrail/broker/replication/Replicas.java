@@ -2,7 +2,6 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.storage.DataDirectoryException;
-import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
@@ -390,9 +389,7 @@ public final class Replicas {
     /** Closes a log that may return. Forces it first, because the journal will drop its records. */
     private static void release(PartitionLog log) throws IOException {
         try {
-            if (log.config().flush() == FlushPolicy.COMMIT) {
-                log.flush();
-            }
+            log.flushIfJournaled();
         } catch (IOException e) {
             LOG.debug("{}: cannot force the log, so the journal keeps it", log.partition(), e);
         }

@@ -167,6 +167,20 @@ class JournalTest {
     }
 
     @Test
+    void aLogThatIsSetAsideAfterItsFlushChangedDoesNotStopTheJournal() throws IOException {
+        appendToAll();
+        logs.get(0).reconfigure(LogConfig.DEFAULT.withFlush(FlushPolicy.OS));
+        logs.get(0).flushIfJournaled();
+        logs.get(0).abandon();
+
+        for (int round = 0; round < 2 * PAGES; round++) {
+            acknowledge(logs.get(1), "others go on");
+        }
+
+        assertThat(node.journal.isRunning()).isTrue();
+    }
+
+    @Test
     void aLogWhoseFsyncFailedGetsItsRecordsFromTheReplay() throws IOException {
         appendToAll();
         disk.failNext(Operation.matching(Kind.FORCE, "*.log"), new IOException("bad sector"));

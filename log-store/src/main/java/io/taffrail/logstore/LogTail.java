@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Places of one log's newest appends in the {@link TailBuffer}. Thread-safe; its lock is never held
+ * during I/O.
+ */
+final class LogTail {
+    /** Appends that are remembered. A reader that lacks more of them reads the file. */
+    private static final int MAX_APPENDS = 64;
+
+    private record Append(long baseOffset, long endOffset, long position, int bytes) {}
+
+    private final TailBuffer buffer;
+    private final Deque<Append> appends = new ArrayDeque<>(0); // guarded by this
+
+    LogTail(TailBuffer buffer) {
+        this.buffer = buffer;
+    }
+
+    /** Called with the entries that have moved the log end from one offset to the other. */
+    synchronized void appended(long baseOffset, long endOffset, ByteBuffer[] entries) {
+        long bytes = 0;
+        for (ByteBuffer part : entries) {
+            bytes += part.remaining();
+        }
+        if (bytes > TailBuffer.MAX_APPEND_BYTES) {
+            return;
+        }
+        if (appends.size() == MAX_APPENDS) {
+            appends.remove();
+        }
+        appends.add(
+                new Append(baseOffset, endOffset, buffer.add(entries, (int) bytes), (int) bytes));
+        dropOverwritten();
+    }
+
+    /** Frees the places of appends that other logs have overwritten. */
+    synchronized void dropOverwritten() {
+        while (!appends.isEmpty() && !buffer.holds(appends.element().position())) {
+            appends.remove();
+        }
+    }
+
+    /** Forgets all appends. Called before the log end falls. */
+    synchronized void clear() {
+        appends.clear();
+    }
+
+    /** Implements {@link PartitionLog#readRecent}. */
+    synchronized Optional<RecentEntries> read(long fromOffset, long endOffset, int maxBytes) {
+        List<Append> run = new ArrayList<>();
+        long nextOffset = fromOffset;
+        int bytes = 0;
+        for (Append append : appends) {
+            if (append.baseOffset() == nextOffset
+                    && append.endOffset() <= endOffset
+                    && bytes + append.bytes() <= maxBytes) {
+                run.add(append);
+                nextOffset = append.endOffset();
+                bytes += append.bytes();
+            }
+        }
+        ByteBuffer entries = ByteBuffer.allocate(bytes);
+        for (Append append : run) {
+            if (!buffer.read(append.position(), append.bytes(), entries)) {
+                return Optional.empty();
+            }
+        }
+        return run.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new RecentEntries(entries.flip(), nextOffset));
+    }
+}
