@@ -15,7 +15,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -27,6 +29,12 @@ import java.util.stream.Stream;
 public final class NioFileSystem implements FileSystem {
     /** Space that a full file system may still report as usable, but does not give to files. */
     private static final long FILE_SYSTEMS_OWN_BYTES = 1 << 20;
+
+    private static final int JOINED_BYTES = 512 << 10;
+
+    /** Direct buffers of {@link #JOINED_BYTES}, enough for the threads that usually write. */
+    private static final Queue<ByteBuffer> SPARE_BUFFERS =
+            new ArrayBlockingQueue<>(Math.max(8, 2 * Runtime.getRuntime().availableProcessors()));
 
     @Override
     public LogFile open(Path file, OpenMode mode) throws IOException {
@@ -206,30 +214,36 @@ public final class NioFileSystem implements FileSystem {
         }
 
         /**
-         * Returns how many buffers to write at once: about 1 MiB. The JDK copies them into direct
-         * memory, which it keeps for as long as the thread lives.
+         * Writes several buffers through one. The JDK's gathering write would copy them too, and it
+         * holds a lock of the channel, for which a transfer on an event loop would wait.
          */
-        private static int gatherCount(ByteBuffer[] sources, int first) {
-            int end = first;
-            for (long bytes = 0; end < sources.length && bytes < (1 << 20); end++) {
-                bytes += sources[end].remaining();
+        private void gather(long position, ByteBuffer[] sources) throws IOException {
+            ByteBuffer spare = SPARE_BUFFERS.poll();
+            ByteBuffer joined = spare != null ? spare : ByteBuffer.allocateDirect(JOINED_BYTES);
+            try {
+                long at = position;
+                int next = 0;
+                while (next < sources.length) {
+                    next = fill(joined.clear(), sources, next);
+                    writeAt(at, joined.flip());
+                    at += joined.limit();
+                }
+            } finally {
+                SPARE_BUFFERS.offer(joined);
             }
-            return end - first;
         }
 
-        private void gather(long position, ByteBuffer[] sources) throws IOException {
-            // A gathering write takes no position, so set the one of the channel.
-            if (channel.position() != position) {
-                channel.position(position);
-            }
-            int first = 0;
-            while (first < sources.length) {
-                if (sources[first].hasRemaining()) {
-                    channel.write(sources, first, gatherCount(sources, first));
-                } else {
-                    first++;
+        /** Moves bytes until the target is full. Returns the first source that has more. */
+        private static int fill(ByteBuffer target, ByteBuffer[] sources, int first) {
+            for (int i = first; i < sources.length; i++) {
+                ByteBuffer source = sources[i];
+                int bytes = Math.min(source.remaining(), target.remaining());
+                target.put(source.slice(source.position(), bytes));
+                if (source.position(source.position() + bytes).hasRemaining()) {
+                    return i;
                 }
             }
+            return sources.length;
         }
 
         private IOException translated(IOException e, long unwrittenBytes) {
