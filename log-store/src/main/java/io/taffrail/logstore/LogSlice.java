@@ -94,14 +94,35 @@ public final class LogSlice implements LogReadResult, AutoCloseable {
      * Sends bytes to {@code target}, starting {@code from} bytes into the slice. Returns the number
      * of bytes, which is smaller than the rest of the slice if the target is full.
      */
-    public synchronized long transferTo(int from, WritableByteChannel target) throws IOException {
+    public long transferTo(int from, WritableByteChannel target) throws IOException {
+        return transferTo(from, bytes - from, target);
+    }
+
+    /** Sends at most {@code maxBytes}, as {@link #transferTo(int, WritableByteChannel)} does. */
+    public synchronized long transferTo(int from, int maxBytes, WritableByteChannel target)
+            throws IOException {
         if (from >= bytes) {
             return 0;
         }
         requireHeld();
-        long count = segment.file().transferTo(position + from, (long) bytes - from, target);
+        requireWhole(true);
+        long count =
+                segment.file()
+                        .transferTo(position + from, Math.min(maxBytes, bytes - from), target);
         requireWhole(true);
         return count;
+    }
+
+    /**
+     * Keeps a truncation from changing these bytes in the page cache. Call this before {@link
+     * #transferTo} a socket, which refers to those pages until the receiver has them. A later
+     * truncation below the end of this slice must copy its segment, so this is meant for committed
+     * entries.
+     */
+    public void lend() {
+        if (segment != null) {
+            segment.lend(position + bytes);
+        }
     }
 
     /** Returns the first {@code prefixBytes} as a separate slice. They must be whole entries. */

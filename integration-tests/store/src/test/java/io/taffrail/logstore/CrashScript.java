@@ -93,6 +93,7 @@ enum CrashScript {
             s.appendBytes(10);
             s.acknowledge();
             s.checkpoint();
+            s.lend(6);
             s.truncate(6, TruncationReason.OUT_OF_ISR_AND_ELR);
             s.nextEpoch();
             s.appendOf(9, 1, 0, 2);

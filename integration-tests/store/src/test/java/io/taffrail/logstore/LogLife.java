@@ -203,6 +203,13 @@ final class LogLife {
         acknowledgedStart = attemptedStart;
     }
 
+    /** Lends an entry to a socket, so that a truncation below it replaces its segment (P26). */
+    void lend(long offset) throws IOException {
+        try (LogSlice slice = (LogSlice) log.read(offset, end(), 0)) {
+            slice.lend();
+        }
+    }
+
     void truncate(long offset, TruncationReason reason) throws IOException {
         long newEnd =
                 line.stream()

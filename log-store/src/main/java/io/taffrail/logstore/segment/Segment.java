@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * File with a part of the log, and its indexes. The last segment of a log is active. Only the
@@ -42,6 +43,7 @@ public final class Segment {
 
     private volatile SegmentSummary summary;
     private final AtomicInteger generation = new AtomicInteger();
+    private final AtomicLong lentBytes = new AtomicLong();
     private volatile SegmentIndexes activeIndexes; // null once closed
     private volatile SoftReference<SegmentIndexes> closedIndexes = new SoftReference<>(null);
 
@@ -310,9 +312,31 @@ public final class Segment {
         LogFile open = fileForAppends(OpenMode.READ_WRITE);
         summary = rescan(position);
         indexes.truncateTo(position);
-        generation.incrementAndGet();
-        open.truncate(position);
-        open.force();
+        generation.incrementAndGet(); // first, so that no reader sends what it lends after this
+        if (position < lentBytes.get()
+                && PrefixCopy.replace(context.files(), path, open, position)) {
+            lentBytes.set(0);
+            useReplacedFile();
+        } else {
+            open.truncate(position);
+            open.force();
+        }
+    }
+
+    private void useReplacedFile() throws IOException {
+        LogFile opened = context.files().open(path, OpenMode.READ_WRITE);
+        synchronized (handle) {
+            superseded.add(file);
+            file = opened;
+        }
+    }
+
+    /**
+     * Notes that a socket may refer to the file's pages below a position. Truncating there would
+     * zero them, and appends would overwrite them, so {@link #truncateTo} replaces the file.
+     */
+    public void lend(long endPosition) {
+        lentBytes.accumulateAndGet(endPosition, Math::max);
     }
 
     /** Returns the summary of the first {@code position} bytes. */
