@@ -16,6 +16,8 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
@@ -32,7 +34,7 @@ public final class ReceivedMessage {
      * @param header the message without its content
      * @param content on the heap, so that it needs no release
      */
-    public record Parts<T>(T header, ByteBuffer content) {}
+    public record Split<T>(T header, ByteBuffer content) {}
 
     private ReceivedMessage(byte[] bytes) {
         this.bytes = bytes;
@@ -101,12 +103,42 @@ public final class ReceivedMessage {
      * @param isContent returns whether the field with this number is content
      * @throws StatusRuntimeException if this is no message of the expected type; it ends the call
      */
-    public <T extends MessageLite> Parts<T> split(Parser<T> parser, IntPredicate isContent) {
+    public <T extends MessageLite> Split<T> split(Parser<T> parser, IntPredicate isContent) {
         try {
             int headerBytes = headerBytes(isContent);
-            return new Parts<>(
+            return new Split<>(
                     parser.parseFrom(bytes, 0, headerBytes),
                     ByteBuffer.wrap(bytes, headerBytes, bytes.length - headerBytes).slice());
+        } catch (IOException e) {
+            throw unreadable("not a message of this method", e);
+        }
+    }
+
+    /** Returns whether the message begins with one of its {@link Parts}. */
+    public boolean hasParts() {
+        try {
+            return CodedInputStream.newInstance(bytes).readTag() == Parts.TAG;
+        } catch (IOException e) {
+            return false; // its parser reports that
+        }
+    }
+
+    /**
+     * Returns copies of the parts. A view would keep the whole message in memory.
+     *
+     * @throws StatusRuntimeException if the message has another field too
+     */
+    public List<ReceivedMessage> parts() {
+        List<ReceivedMessage> parts = new ArrayList<>();
+        try {
+            CodedInputStream fields = CodedInputStream.newInstance(bytes);
+            while (!fields.isAtEnd()) {
+                if (fields.readTag() != Parts.TAG) {
+                    throw new IOException("a message with parts has another field");
+                }
+                parts.add(new ReceivedMessage(fields.readByteArray()));
+            }
+            return parts;
         } catch (IOException e) {
             throw unreadable("not a message of this method", e);
         }

@@ -55,8 +55,19 @@ class ContractTest {
             if (isBatches(field)) {
                 assertThat(field.getNumber()).isEqualTo(15);
                 assertThat(message.getFields())
+                        .filteredOn(other -> !other.getName().equals("parts")) // it stands alone
                         .allSatisfy(other -> assertThat(other.getNumber()).isLessThan(16));
             }
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("messages")
+    void partsHaveOneNumberAndTheTypeOfTheirMessage(Descriptor message) {
+        FieldDescriptor parts = message.findFieldByName("parts");
+        if (parts != null) {
+            assertThat(parts.getNumber()).isEqualTo(Parts.FIELD_NUMBER);
+            assertThat(parts.getMessageType()).isEqualTo(message);
         }
     }
 

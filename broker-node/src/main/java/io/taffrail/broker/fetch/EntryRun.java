@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import io.taffrail.broker.stream.EntryHeaders;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
@@ -30,27 +31,40 @@ record EntryRun(int bytes, long records, long nextOffset, Stop stop) {
     }
 
     static EntryRun measure(ByteBuffer entries, ReadPlan plan, Set<Compression> accepted) {
+        return measure(entries, false, plan, accepted);
+    }
+
+    static EntryRun measure(EntryHeaders headers, ReadPlan plan, Set<Compression> accepted) {
+        return measure(headers.bytes(), true, plan, accepted);
+    }
+
+    private static EntryRun measure(
+            ByteBuffer buffer, boolean headersOnly, ReadPlan plan, Set<Compression> accepted) {
         int at = 0;
+        int bytes = 0;
         long records = 0;
         long nextOffset = plan.fromOffset();
         Stop stop = Stop.DONE;
-        while (at < entries.limit() && plan.creditBytes() > at && plan.creditRecords() > records) {
-            stop = whyNot(entries, at, plan, accepted);
+        while (at < buffer.limit()
+                && plan.creditBytes() > bytes
+                && plan.creditRecords() > records) {
+            stop =
+                    headersOnly || isWhole(buffer, at)
+                            ? whyNot(buffer, at, plan, accepted)
+                            : Stop.DAMAGED;
             if (stop != Stop.DONE) {
                 break;
             }
-            nextOffset = RecordBatchLayout.endOffset(entries, at);
-            records += RecordBatchLayout.recordCount(entries, at);
-            at += RecordBatchLayout.entryBytes(entries, at);
+            nextOffset = RecordBatchLayout.endOffset(buffer, at);
+            records += RecordBatchLayout.recordCount(buffer, at);
+            bytes += RecordBatchLayout.entryBytes(buffer, at);
+            at = headersOnly ? at + RecordBatchLayout.HEADER_BYTES : bytes;
         }
-        return new EntryRun(at, records, nextOffset, stop);
+        return new EntryRun(bytes, records, nextOffset, stop);
     }
 
     private static Stop whyNot(
             ByteBuffer entries, int at, ReadPlan plan, Set<Compression> accepted) {
-        if (!isWhole(entries, at)) {
-            return Stop.DAMAGED;
-        }
         if (RecordBatchLayout.baseOffset(entries, at) >= plan.endOffset()) {
             return Stop.AT_END;
         }
@@ -69,12 +83,6 @@ record EntryRun(int bytes, long records, long nextOffset, Stop stop) {
      * Returns whether the tag and the length describe an entry that is completely in the buffer.
      */
     static boolean isWhole(ByteBuffer entries, int at) {
-        int left = entries.limit() - at;
-        return left >= RecordBatchLayout.HEADER_BYTES
-                && entries.get(at) == RecordBatchLayout.ENTRY_TAG
-                && RecordBatchLayout.lengthIsCanonical(entries, at)
-                && RecordBatchLayout.entryBytes(entries, at) >= RecordBatchLayout.HEADER_BYTES
-                && RecordBatchLayout.entryBytes(entries, at) <= left
-                && RecordBatchLayout.recordCount(entries, at) >= 0;
+        return EntryHeaders.isWhole(entries, at, entries.limit() - at);
     }
 }

@@ -26,6 +26,7 @@ import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.stream.StreamResponseMarshaller;
+import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.RefusedException;
 import java.util.List;
@@ -69,12 +70,14 @@ public final class FetchMethods {
         this.path = path;
         EntrySource source =
                 path == ServingPath.INJECTED ? EntrySource.direct(allocator) : EntrySource.heap();
+        ZeroCopy zeroCopy = new ZeroCopy(allocator, environment.readers(), environment.timer());
         this.services =
                 new FetchServices(
                         environment,
                         limits,
                         observer,
-                        new LogReads(source),
+                        new LogReads(source, zeroCopy),
+                        zeroCopy,
                         new ByteBudget(limits.heldBytes(), observer::heldBytes),
                         injecting());
     }
@@ -90,6 +93,11 @@ public final class FetchMethods {
     /** Returns the same allocator for other methods of that server, or empty if they must copy. */
     public Optional<InjectingAllocator> injecting() {
         return path == ServingPath.INJECTED ? Optional.of(allocator) : Optional.empty();
+    }
+
+    /** Returns the sender of files, which other methods of that server share. */
+    public ZeroCopy zeroCopy() {
+        return services.zeroCopy();
     }
 
     /** Returns the bytes of all responses that are not sent yet. */
@@ -131,7 +139,7 @@ public final class FetchMethods {
                                 marshaller(FetchResponse.getDefaultInstance()))
                         .build();
         return ServerMethodDefinition.create(
-                method, (call, headers) -> FetchStream.start(services, call));
+                method, (call, headers) -> FetchStream.start(services, call, headers));
     }
 
     private ServerMethodDefinition<ReadRequest, ReadResponse> read() {

@@ -3,6 +3,7 @@ package io.taffrail.broker.fetch;
 
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.InjectingAllocator;
+import io.taffrail.broker.stream.ZeroCopy;
 import java.util.Optional;
 
 /**
@@ -16,5 +17,6 @@ record FetchServices(
         FetchLimits limits,
         FetchObserver observer,
         LogReads reads,
+        ZeroCopy zeroCopy,
         ByteBudget budget,
         Optional<InjectingAllocator> injecting) {}

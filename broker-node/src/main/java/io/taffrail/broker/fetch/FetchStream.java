@@ -2,6 +2,7 @@
 package io.taffrail.broker.fetch;
 
 import com.google.rpc.Status;
+import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.FetchOpen;
@@ -42,12 +43,16 @@ final class FetchStream implements StreamHandler<FetchRequest>, FetchSlots.Recei
 
     /** Starts to serve a call. */
     static ServerCall.Listener<FetchRequest> start(
-            FetchServices services, ServerCall<FetchRequest, StreamResponse> call) {
+            FetchServices services,
+            ServerCall<FetchRequest, StreamResponse> call,
+            Metadata headers) {
         FetchEnvironment environment = services.environment();
         call.setOnReadyThreshold(services.limits().onReadyThresholdBytes());
         ServerStream<FetchRequest, StreamResponse> stream =
                 new ServerStream<>(call, environment.readers(), environment.timer());
-        return stream.serve(new FetchStream(services, stream));
+        FetchStream fetch = new FetchStream(services, stream);
+        fetch.slots.pump().mergeFor(headers);
+        return stream.serve(fetch);
     }
 
     // Events of the stream
@@ -61,6 +66,10 @@ final class FetchStream implements StreamHandler<FetchRequest>, FetchSlots.Recei
     public void onRequest(FetchRequest request) {
         stream.sendHeaders();
         try {
+            if (request.getPartsCount() > 0) {
+                throw RefusedException.invalidArgument(
+                        "parts", "must not be set in a part, or together with another field");
+            }
             switch (request.getKindCase()) {
                 case OPEN -> open(request.getSlot(), request.getOpen());
                 case DEMAND -> {
@@ -172,6 +181,7 @@ final class FetchStream implements StreamHandler<FetchRequest>, FetchSlots.Recei
     @Override
     public void onEnd(int number, FetchResponse last) {
         if (number == 0) {
+            slots.pump().flush();
             stream.end(last.getClosed());
         } else {
             slots.pump().sendFirst(() -> StreamResponse.of(last));

@@ -13,6 +13,7 @@ import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.trace.TraceContext;
+import io.taffrail.logstore.RecentEntries;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.util.Optional;
@@ -107,7 +108,12 @@ final class LeaderFetchSlot implements FetchSlot {
     }
 
     private void ready() {
-        if (!ended) {
+        if (ended) {
+            return;
+        }
+        if (reads.isInMemory() && !reading) {
+            parts.pump().enqueueAtTail(this);
+        } else {
             parts.pump().enqueue(this);
         }
     }
@@ -217,7 +223,9 @@ final class LeaderFetchSlot implements FetchSlot {
 
     private boolean read() {
         boolean inMemory = reads.isInMemory();
-        if (!parts.pump().mayRead(this, inMemory)) {
+        Optional<RecentEntries> recent =
+                inMemory ? reads.recent(leader, nextOffset) : Optional.empty();
+        if (recent.isEmpty() && !parts.pump().mayRead(this, inMemory)) {
             return false;
         }
         Optional<ByteBudget.Charge> room = parts.pump().reserve(this, reads.wantedBytes());
@@ -228,6 +236,9 @@ final class LeaderFetchSlot implements FetchSlot {
         readBeganNanos = nanoTime();
         ReadPlan plan = reads.plan(leader, nextOffset, charge.bytes());
 
+        if (recent.isPresent()) {
+            return take(reads.of(plan, recent.get()), charge);
+        }
         reading = true;
         changedMeanwhile = false;
         parts.pump()
@@ -301,6 +312,7 @@ final class LeaderFetchSlot implements FetchSlot {
                         .setCostBytes(content.costBytes())
                         .setCostRecords(content.costRecords())
                         .build();
+        content.entries().ifPresent(parts.services().zeroCopy()::count);
         charge.resize(
                 content.entries()
                         .map(io.netty.buffer.ByteBuf::capacity)

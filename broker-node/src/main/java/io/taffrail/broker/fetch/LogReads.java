@@ -4,6 +4,7 @@ package io.taffrail.broker.fetch;
 import io.netty.buffer.ByteBuf;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.stream.EntrySource;
+import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.LogSlice.SliceRevokedException;
@@ -33,43 +34,78 @@ final class LogReads {
     private static final EntrySource HEAP = EntrySource.heap();
 
     private final EntrySource source;
+    private final ZeroCopy zeroCopy;
 
-    LogReads(EntrySource source) {
+    LogReads(EntrySource source, ZeroCopy zeroCopy) {
         this.source = source;
+        this.zeroCopy = zeroCopy;
     }
 
-    /** Reads entries unchanged. Encodes them again if the client cannot decompress them. */
-    ReadOutcome batches(ReadPlan plan, Set<Compression> accepted) {
+    /**
+     * Reads entries unchanged. Encodes them again if the client cannot decompress them.
+     *
+     * @param fromFile whether the stream can send them from their file
+     */
+    ReadOutcome batches(ReadPlan plan, Set<Compression> accepted, boolean fromFile) {
         return read(
                 plan,
                 slice -> {
-                    ByteBuf entries = source.take(slice);
-                    boolean handedOver = false;
-                    try {
-                        ReadOutcome outcome = batches(plan, accepted, entries);
-                        handedOver =
-                                outcome instanceof ReadOutcome.Content content
-                                        && content.entries().isPresent();
-                        return outcome;
-                    } finally {
-                        if (!handedOver) {
-                            entries.release();
-                        }
-                    }
+                    Optional<ReadOutcome> lent =
+                            fromFile ? lent(plan, accepted, slice) : Optional.empty();
+                    return lent.isPresent() ? lent.get() : copied(plan, accepted, slice);
                 });
     }
 
-    private static ReadOutcome batches(ReadPlan plan, Set<Compression> accepted, ByteBuf entries) {
+    /** Returns entries that stay in their file, or empty if the slice must be copied. */
+    private Optional<ReadOutcome> lent(ReadPlan plan, Set<Compression> accepted, LogSlice slice)
+            throws IOException {
+        try {
+            Optional<EntryRun> run =
+                    zeroCopy.headersOf(slice)
+                            .map(headers -> EntryRun.measure(headers, plan, accepted))
+                            .filter(found -> found.bytes() >= ZeroCopy.MIN_BYTES);
+            if (run.isEmpty()) {
+                return Optional.empty();
+            }
+            slice.lend();
+            return Optional.of(content(run.get(), zeroCopy.take(slice, run.get().bytes())));
+        } catch (IOException | RuntimeException | Error e) {
+            slice.close();
+            throw e;
+        }
+    }
+
+    private ReadOutcome copied(ReadPlan plan, Set<Compression> accepted, LogSlice slice)
+            throws IOException {
+        ByteBuf entries = source.take(slice);
+        boolean handedOver = false;
+        try {
+            ReadOutcome outcome = batches(plan, accepted, entries);
+            handedOver =
+                    outcome instanceof ReadOutcome.Content content && content.entries().isPresent();
+            return outcome;
+        } finally {
+            if (!handedOver) {
+                entries.release();
+            }
+        }
+    }
+
+    private static ReadOutcome content(EntryRun run, ByteBuf entries) {
+        return new ReadOutcome.Content(
+                FetchResponse.newBuilder(),
+                Optional.of(entries),
+                run.bytes(),
+                run.records(),
+                run.nextOffset());
+    }
+
+    /** Returns the outcome for entries that were read. It owns them if it has entries. */
+    static ReadOutcome batches(ReadPlan plan, Set<Compression> accepted, ByteBuf entries) {
         ByteBuffer bytes = entries.nioBuffer();
         EntryRun run = EntryRun.measure(bytes, plan, accepted);
         if (run.bytes() > 0) {
-            entries.writerIndex(entries.readerIndex() + run.bytes());
-            return new ReadOutcome.Content(
-                    FetchResponse.newBuilder(),
-                    Optional.of(entries),
-                    run.bytes(),
-                    run.records(),
-                    run.nextOffset());
+            return content(run, entries.writerIndex(entries.readerIndex() + run.bytes()));
         }
         return switch (run.stop()) {
             case DONE -> new ReadOutcome.Nothing();

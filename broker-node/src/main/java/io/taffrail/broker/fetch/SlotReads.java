@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import io.netty.buffer.Unpooled;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.stream.ByteBudget;
+import io.taffrail.logstore.RecentEntries;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -73,6 +76,18 @@ final class SlotReads {
                 credit.records());
     }
 
+    /**
+     * Returns entries that can be had without another thread, if they are enough for the client.
+     */
+    Optional<RecentEntries> recent(PartitionLeader leader, long nextOffset) {
+        return leader.readRecent(nextOffset, Math.min(wantedBytes(), ByteBudget.FLOOR_BYTES))
+                .filter(recent -> recent.entries().remaining() >= terms.minBytes());
+    }
+
+    ReadOutcome of(ReadPlan plan, RecentEntries recent) {
+        return LogReads.batches(plan, terms.accepted(), Unpooled.wrappedBuffer(recent.entries()));
+    }
+
     /** Reads from the log, on any thread. Releases the charge if the read throws an exception. */
     ReadOutcome read(ReadPlan plan, ByteBudget.Charge charge) {
         boolean complete = false;
@@ -80,7 +95,9 @@ final class SlotReads {
             ReadOutcome outcome =
                     terms.decoded()
                             ? parts.services().reads().records(plan)
-                            : parts.services().reads().batches(plan, terms.accepted());
+                            : parts.services()
+                                    .reads()
+                                    .batches(plan, terms.accepted(), parts.stream().sendsFiles());
             complete = true;
             return outcome;
         } finally {

@@ -34,7 +34,7 @@ record ReceivedAnswer(FetchResponse header, ByteBuf content) {
             };
 
     private static ReceivedAnswer parse(InputStream stream) {
-        ReceivedMessage.Parts<FetchResponse> parts =
+        ReceivedMessage.Split<FetchResponse> parts =
                 ReceivedMessage.read(stream)
                         .split(FetchResponse.parser(), field -> field >= FIRST_CONTENT_FIELD);
         return new ReceivedAnswer(parts.header(), Unpooled.wrappedBuffer(parts.content()));

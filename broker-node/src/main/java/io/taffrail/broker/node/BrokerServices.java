@@ -72,6 +72,7 @@ final class BrokerServices implements AutoCloseable {
         traces = traces();
         produce = produce();
         fetch = fetch();
+        metrics.watch(fetch.zeroCopy());
         groups = groups();
         groups.start();
         ProgressMethod progress =
@@ -205,7 +206,8 @@ final class BrokerServices implements AutoCloseable {
                         setting.threads().readers(),
                         setting.threads().timer(),
                         setting.clock()),
-                fetch.injecting());
+                fetch.injecting(),
+                fetch.zeroCopy());
     }
 
     /**

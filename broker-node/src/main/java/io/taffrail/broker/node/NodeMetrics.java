@@ -5,6 +5,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
@@ -15,6 +16,7 @@ import io.taffrail.broker.produce.ProduceObserver;
 import io.taffrail.broker.replication.FlushObserver;
 import io.taffrail.broker.replication.ReplicaCounts;
 import io.taffrail.broker.server.CallObserver;
+import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.cluster.ReplicaLimits;
@@ -145,6 +147,20 @@ public final class NodeMetrics
                 "Size of all logs on this broker",
                 replicas,
                 ReplicaCounts::logBytes);
+    }
+
+    void watch(ZeroCopy entries) {
+        sentEntries("file", entries, ZeroCopy::bytesFromFiles);
+        sentEntries("copy", entries, ZeroCopy::copiedBytes);
+    }
+
+    private void sentEntries(String way, ZeroCopy entries, ToDoubleFunction<ZeroCopy> bytes) {
+        FunctionCounter.builder("taffrail.entries.sent", entries, bytes)
+                .description(
+                        "Size of the entries sent to consumers and followers, from their file or as a copy")
+                .baseUnit("bytes")
+                .tag("way", way)
+                .register(registry);
     }
 
     void watch(ProducerLimit producers) {

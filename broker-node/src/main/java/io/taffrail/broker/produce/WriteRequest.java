@@ -71,6 +71,9 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
      * @param slotIsOpen true if an earlier request opened the slot
      */
     Optional<LogFailure> brokenRule(boolean slotIsOpen) {
+        if (message.getPartsCount() > 0) {
+            return broken("parts", "must not be set in a part, or together with another field");
+        }
         if (slotIsOpen && opens()) {
             return broken("open", "must not be set, because the slot is already open");
         }

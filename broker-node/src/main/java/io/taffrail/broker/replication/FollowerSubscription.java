@@ -5,6 +5,7 @@ import io.taffrail.broker.partition.FollowerAck;
 import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.RecentEntries;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.io.IOException;
@@ -51,6 +52,11 @@ final class FollowerSubscription implements ReplicaSubscription {
         return fromOffset < log.logStartOffset()
                 ? log.readVerified(fromOffset, end, maxBytes) // for a follower that begins again
                 : log.read(fromOffset, end, maxBytes);
+    }
+
+    @Override
+    public Optional<RecentEntries> readRecent(long fromOffset, int maxBytes) {
+        return log.readRecent(fromOffset, log.logEndOffset(), maxBytes);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.RecentEntries;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
@@ -156,6 +157,11 @@ final class LeaderReplica implements PartitionLeader {
     @Override
     public LogReadResult read(long fromOffset, int maxBytes) throws IOException {
         return log.read(fromOffset, progress.marks().highWatermark(), maxBytes);
+    }
+
+    @Override
+    public Optional<RecentEntries> readRecent(long fromOffset, int maxBytes) {
+        return log.readRecent(fromOffset, progress.marks().highWatermark(), maxBytes);
     }
 
     @Override

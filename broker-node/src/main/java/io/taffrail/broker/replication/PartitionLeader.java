@@ -6,6 +6,7 @@ import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
+import io.taffrail.logstore.RecentEntries;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogFailure;
@@ -102,6 +103,14 @@ public interface PartitionLeader {
      * and the log end. May block on a disk whose pages are not in memory.
      */
     LogReadResult read(long fromOffset, int maxBytes) throws IOException;
+
+    /**
+     * Reads committed entries from memory, without blocking: see {@link
+     * io.taffrail.logstore.PartitionLog#readRecent}.
+     */
+    default Optional<RecentEntries> readRecent(long fromOffset, int maxBytes) {
+        return Optional.empty();
+    }
 
     /**
      * Returns the first committed record with at least the timestamp {@code timestampMs}. Reads the

@@ -2,6 +2,7 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.logstore.LogReadResult;
+import io.taffrail.logstore.RecentEntries;
 import io.taffrail.model.LogFailure;
 import java.io.IOException;
 import java.util.Optional;
@@ -25,6 +26,14 @@ public interface ReplicaSubscription {
      * pages are not in memory. The log itself reports damage that the read finds.
      */
     LogReadResult read(long fromOffset, int maxBytes) throws IOException;
+
+    /**
+     * Reads entries from memory, without blocking: see {@link
+     * io.taffrail.logstore.PartitionLog#readRecent}.
+     */
+    default Optional<RecentEntries> readRecent(long fromOffset, int maxBytes) {
+        return Optional.empty();
+    }
 
     /**
      * Returns the leader epoch of the entry before {@code fromOffset}, like Raft's prevLogTerm, or

@@ -19,6 +19,7 @@ import io.netty.util.AsciiString;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.TransportMemory;
+import io.taffrail.broker.stream.FileRegions;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -72,7 +73,7 @@ record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
                     InternalProtocolNegotiationEvent.withAttributes(
                             negotiation, attributes.build());
             if (security.isEmpty()) {
-                continueWith(InternalProtocolNegotiators.serverPlaintext(), context.pipeline());
+                beginPlaintext(context.pipeline());
             }
         }
 
@@ -91,7 +92,7 @@ record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
             if (isTls) {
                 beginTls(security.orElseThrow(), hasNodeMark(first), context.pipeline());
             } else {
-                continueWith(InternalProtocolNegotiators.serverPlaintext(), context.pipeline());
+                beginPlaintext(context.pipeline());
             }
             before.fireChannelRead(first); // the new handlers stand behind that one
         }
@@ -117,6 +118,17 @@ record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
         /** Searches without parsing, because the mark only selects a certificate. */
         private static boolean hasNodeMark(ByteBuf hello) {
             return hello.toString(StandardCharsets.ISO_8859_1).contains(TlsContexts.NODE_MARK);
+        }
+
+        private void beginPlaintext(ChannelPipeline pipeline) {
+            begun =
+                    InternalProtocolNegotiationEvent.withAttributes(
+                            begun,
+                            FileRegions.addTo(
+                                    pipeline,
+                                    grpc.encoder(),
+                                    InternalProtocolNegotiationEvent.getAttributes(begun)));
+            continueWith(InternalProtocolNegotiators.serverPlaintext(), pipeline);
         }
 
         private void beginTls(ApiSecurity secured, boolean forNode, ChannelPipeline pipeline) {

@@ -12,7 +12,9 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.taffrail.api.Parts;
 import io.taffrail.broker.connection.CallEnd;
+import java.util.Optional;
 
 /**
  * Guard that ends calls with an invalid request: INVALID_ARGUMENT if it cannot be parsed, and
@@ -46,7 +48,7 @@ final class MalformedRequests {
         ServerCallHandler<Q, R> handler = definition.getServerCallHandler();
         ServerCallHandler<Received<Q>, R> guard =
                 (call, headers) -> {
-                    GuardedCall<Q, R> guarded = new GuardedCall<>(call, method);
+                    GuardedCall<Q, R> guarded = new GuardedCall<>(call, method, maxBytes);
                     RequestSize.ofCurrentCall()
                             .refuseWith(() -> guarded.refuse(RequestSize.exceeded(maxBytes)));
                     return new GuardedListener<>(handler.startCall(guarded, headers), guarded);
@@ -68,9 +70,16 @@ final class MalformedRequests {
         private final ServerCall<Received<Q>, R> call;
         private final MethodDescriptor<Q, R> method;
         private final RequestSize size = RequestSize.ofCurrentCall();
+        private final int maxBytes;
+        private final Optional<RequestParts<Q>> parts;
         private volatile boolean refused;
 
-        GuardedCall(ServerCall<Received<Q>, R> call, MethodDescriptor<Q, R> method) {
+        GuardedCall(ServerCall<Received<Q>, R> call, MethodDescriptor<Q, R> method, int maxBytes) {
+            this.maxBytes = maxBytes;
+            this.parts =
+                    RequestParts.areTakenBy(method)
+                            ? Optional.of(new RequestParts<>(call))
+                            : Optional.empty();
             this.call = call;
             this.method = method;
         }
@@ -83,12 +92,15 @@ final class MalformedRequests {
 
         @Override
         public void request(int messages) {
-            call.request(messages);
+            parts.ifPresentOrElse(each -> each.request(messages), () -> call.request(messages));
         }
 
         @Override
         public synchronized void sendHeaders(Metadata headers) {
             if (!refused) {
+                if (parts.isPresent()) {
+                    Parts.allow(headers, Math.min(Parts.MAX_BYTES, maxBytes));
+                }
                 call.sendHeaders(headers);
             }
         }
@@ -162,10 +174,15 @@ final class MalformedRequests {
         GuardedListener(ServerCall.Listener<Q> listener, GuardedCall<Q, ?> call) {
             this.listener = listener;
             this.call = call;
+            call.parts.ifPresent(parts -> parts.deliverTo(this::deliver));
         }
 
         @Override
         public void onMessage(Received<Q> received) {
+            call.parts.ifPresentOrElse(parts -> parts.onMessage(received), () -> deliver(received));
+        }
+
+        private void deliver(Received<Q> received) {
             if (call.refused) {
                 return;
             }
@@ -182,12 +199,18 @@ final class MalformedRequests {
 
         @Override
         public void onHalfClose() {
+            call.parts.ifPresentOrElse(
+                    parts -> parts.onHalfClose(this::halfClose), this::halfClose);
+        }
+
+        private void halfClose() {
             if (!call.refused) {
                 listener.onHalfClose();
             }
         }
 
         private void cancel() {
+            call.parts.ifPresent(RequestParts::release);
             if (!cancelled) {
                 cancelled = true;
                 listener.onCancel();
@@ -204,6 +227,7 @@ final class MalformedRequests {
         @Override
         public void onComplete() {
             call.size.onEnd(false);
+            call.parts.ifPresent(RequestParts::release);
             if (call.refused) {
                 cancel();
             } else {

@@ -1,11 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.server;
 
+import com.google.common.collect.Iterators;
 import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.taffrail.api.Parts;
+import io.taffrail.api.ReceivedMessage;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.model.LogFailure;
 import java.io.InputStream;
+import java.util.Iterator;
+import java.util.List;
 
 /**
  * Result of parsing a request. If a marshaller throws, gRPC answers UNKNOWN. Therefore the error is
@@ -22,6 +29,13 @@ sealed interface Received<Q> {
 
     /** Request that cannot be parsed or is too large. */
     record Refused<Q>(StatusRuntimeException answer) implements Received<Q> {}
+
+    /**
+     * Message with parts, each of which is parsed when its turn comes.
+     *
+     * @param heapBytes memory of all parts
+     */
+    record Merged<Q>(Iterator<Received<Q>> parts, long heapBytes) implements Received<Q> {}
 
     /** Returns the request. If it is invalid, throws the answer to the client. */
     default Q orRefuse() {
@@ -40,6 +54,7 @@ sealed interface Received<Q> {
     static <Q> Marshaller<Received<Q>> marshaller(MethodDescriptor<Q, ?> method, int maxBytes) {
         Marshaller<Q> generated = method.getRequestMarshaller();
 
+        boolean takesParts = RequestParts.areTakenBy(method);
         return new Marshaller<>() {
             @Override
             public InputStream stream(Received<Q> value) {
@@ -49,14 +64,43 @@ sealed interface Received<Q> {
             @Override
             public Received<Q> parse(InputStream stream) {
                 try {
-                    return new Parsed<>(
-                            generated.parse(RequestSize.limited(stream, method, maxBytes)));
+                    ReceivedMessage message = RequestSize.limited(stream, method, maxBytes);
+                    return takesParts && message.hasParts() ? split(message) : parse(message);
                 } catch (StatusRuntimeException e) {
-                    return new Refused<>(
-                            e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED
-                                    ? e
-                                    : MALFORMED.asRuntimeException());
+                    return refused(e);
                 }
+            }
+
+            private Received<Q> parse(ReceivedMessage message) {
+                try {
+                    return new Parsed<>(generated.parse(message.asStream()));
+                } catch (StatusRuntimeException e) {
+                    return refused(e);
+                }
+            }
+
+            private Received<Q> split(ReceivedMessage message) {
+                int bytes = message.bytes().size();
+                if (bytes > Parts.MAX_BYTES) {
+                    return new Refused<>(
+                            StatusTranslator.toException(
+                                    LogFailure.invalidArgument(
+                                            "parts",
+                                            "must not exceed the "
+                                                    + Parts.MAX_BYTES
+                                                    + " bytes of the header taffrail-parts")));
+                }
+                List<ReceivedMessage> parts = message.parts();
+                return new Merged<>(
+                        Iterators.transform(parts.iterator(), this::parse),
+                        bytes + (long) RequestParts.PART_BYTES * parts.size());
+            }
+
+            private Received<Q> refused(StatusRuntimeException e) {
+                return new Refused<>(
+                        e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED
+                                ? e
+                                : MALFORMED.asRuntimeException());
             }
         };
     }

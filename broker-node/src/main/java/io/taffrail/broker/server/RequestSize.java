@@ -165,12 +165,13 @@ final class RequestSize extends ServerStreamTracer {
     }
 
     /**
-     * Returns the stream of a message of the current call, which may then be parsed.
+     * Reads a message of the current call, which may then be parsed.
      *
      * @throws StatusRuntimeException if decompressing or parsing makes it too large, or the node
      *     has no room for it now
      */
-    static InputStream limited(InputStream message, MethodDescriptor<?, ?> method, int maxBytes) {
+    static ReceivedMessage limited(
+            InputStream message, MethodDescriptor<?, ?> method, int maxBytes) {
         if (ofCurrentCall().memory.isEvicted()) {
             throw Status.RESOURCE_EXHAUSTED.asRuntimeException();
         }
@@ -190,7 +191,7 @@ final class RequestSize extends ServerStreamTracer {
             ofCurrentCall().admit(method, received.bytes().size(), parsedBytes);
             ofCurrentCall().inboundUncompressedSize(parsedBytes);
         }
-        return received.asStream();
+        return received;
     }
 
     private static final class Limited extends FilterInputStream {

@@ -3,7 +3,6 @@ package io.taffrail.broker.stream;
 
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
-import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -37,7 +36,7 @@ final class ResponseBytes extends InputStream implements KnownLength, Drainable 
             return plain.available();
         }
         int bytes = answer.serializedBytes();
-        if (answer.entryBytes() > 0) {
+        if (answer.hasInjectableEntries()) {
             allocator.ifPresent(a -> a.expect(this, bytes, answer.header().getSerializedSize()));
         }
         return bytes;
@@ -56,7 +55,7 @@ final class ResponseBytes extends InputStream implements KnownLength, Drainable 
             given.get().addComponent(true, answer.detachEntries());
             allocator.get().countInjection();
         } else {
-            copyEntries(target);
+            answer.copyContent(target);
         }
         return bytes;
     }
@@ -68,15 +67,6 @@ final class ResponseBytes extends InputStream implements KnownLength, Drainable 
     private boolean endsWithHeader(CompositeByteBuf given) {
         return given.readableBytes()
                 == InjectingAllocator.PREFIX_BYTES + answer.header().getSerializedSize();
-    }
-
-    private void copyEntries(OutputStream target) throws IOException {
-        if (answer.entryBytes() == 0) {
-            return;
-        }
-        ByteBuf entries = answer.entries();
-        entries.getBytes(entries.readerIndex(), target, entries.readableBytes());
-        answer.releaseEntries();
     }
 
     @Override
@@ -94,7 +84,7 @@ final class ResponseBytes extends InputStream implements KnownLength, Drainable 
             ByteArrayOutputStream whole = new ByteArrayOutputStream(answer.serializedBytes());
             if (!drained) {
                 answer.header().writeTo(whole);
-                copyEntries(whole);
+                answer.copyContent(whole);
             }
             plain = new ByteArrayInputStream(whole.toByteArray());
         }

@@ -221,6 +221,12 @@ public final class ServerStream<Q, R> {
 
     // Responses
 
+    /** Returns whether responses should have entries of {@link ZeroCopy}. From any thread. */
+    public boolean sendsFiles() {
+        FileRegions regions = call.getAttributes().get(FileRegions.KEY);
+        return regions != null && regions.paysOff();
+    }
+
     /** Returns whether the transport accepts another response without queueing it for long. */
     public boolean isReady() {
         return !over && call.isReady();

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.stream;
 
+import io.grpc.Metadata;
+import io.taffrail.api.Parts;
+import io.taffrail.api.PartsCollector;
 import io.taffrail.broker.stream.ByteBudget.Charge;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -46,10 +49,14 @@ public final class SlotPump {
     private final ByteBudget.Share share;
     private final Queue<Supplier<StreamResponse>> urgent = new ArrayDeque<>();
     private final Set<Slot> turns = new LinkedHashSet<>();
+    private final Set<Slot> tailTurns = new LinkedHashSet<>();
     private final ReadTurns tailReads;
     private final ReadTurns otherReads;
     private final List<Charge> copied = new ArrayList<>();
     private final Queue<Finished> finished = new ArrayDeque<>();
+    private final PartsCollector<StreamResponse> unsent =
+            new PartsCollector<>(StreamResponse::ofParts, this::transmit);
+    private int allowedPartsBytes;
     private boolean waitingForRoom;
 
     /**
@@ -67,9 +74,22 @@ public final class SlotPump {
         this.otherReads = new ReadTurns(1, stream, turns::add);
     }
 
+    /** Merges the small responses of a run into one, if the receiver's headers allow that. */
+    public void mergeFor(Metadata headers) {
+        allowedPartsBytes = Parts.allowedBy(headers);
+    }
+
     /** Gives the slot a turn, after the slots that wait for theirs. */
     public void enqueue(Slot slot) {
         turns.add(slot);
+    }
+
+    /**
+     * Gives a slot at the tail of its log one turn before those that catch up. It has little to
+     * send, and its receiver waits for exactly that.
+     */
+    public void enqueueAtTail(Slot slot) {
+        tailTurns.add(slot);
     }
 
     /** Sends a response before any slot gets a turn. It is created when it can be sent. */
@@ -84,12 +104,16 @@ public final class SlotPump {
 
     /** Returns how many slots wait for a turn. */
     public int waitingSlots() {
-        return turns.size() + tailReads.waitingSlots() + otherReads.waitingSlots();
+        return turns.size()
+                + tailTurns.size()
+                + tailReads.waitingSlots()
+                + otherReads.waitingSlots();
     }
 
     /** Gives the slot no more turns. */
     public void forget(Slot slot) {
         turns.remove(slot);
+        tailTurns.remove(slot);
         tailReads.forget(slot);
         otherReads.forget(slot);
     }
@@ -106,6 +130,7 @@ public final class SlotPump {
         while (stream.isReady() && accepts.getAsBoolean() && turn()) {
             // one response at a time
         }
+        flush();
     }
 
     /** Returns whether there was something to do. */
@@ -113,6 +138,10 @@ public final class SlotPump {
         releaseCopied();
         if (!urgent.isEmpty()) {
             send(urgent.remove().get());
+            return true;
+        }
+        if (!tailTurns.isEmpty() && !waitingForRoom) {
+            step(pollFirst(tailTurns));
             return true;
         }
         if (!finished.isEmpty()) {
@@ -128,11 +157,14 @@ public final class SlotPump {
         if (turns.isEmpty()) {
             return false;
         }
-        Slot slot = pollFirst(turns);
+        step(pollFirst(turns));
+        return true;
+    }
+
+    private void step(Slot slot) {
         again(slot, slot.step());
         tailReads.stepped(slot);
         otherReads.stepped(slot);
-        return true;
     }
 
     private void again(Slot slot, boolean hasMore) {
@@ -147,11 +179,20 @@ public final class SlotPump {
         return first;
     }
 
-    /** Sends a response and closes it. */
+    /** Sends a response and closes it, at the latest at the end of the next run. */
     public void send(StreamResponse response) {
+        unsent.send(response, response.serializedBytes(), allowedPartsBytes);
+    }
+
+    /** Sends the responses that wait to be merged. */
+    public void flush() {
+        unsent.flush();
+    }
+
+    private void transmit(StreamResponse response) {
         try (response) {
             stream.send(response);
-            response.takeCharge().ifPresent(copied::add); // gRPC has a copy of those bytes now
+            response.takeCharges(copied::add); // gRPC has a copy of those bytes now
         }
     }
 
@@ -216,6 +257,7 @@ public final class SlotPump {
     public void release() {
         finished.forEach(each -> each.result().discard());
         finished.clear();
+        flush(); // only closes them
     }
 
     /** Called when gRPC holds no more responses of the stream. */

@@ -4,8 +4,11 @@ package io.taffrail.broker.stream;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.MessageLite;
 import io.netty.buffer.ByteBuf;
+import io.taffrail.api.Parts;
 import java.io.IOException;
-import java.util.Optional;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Response of Fetch or Replicate: a message without {@code batches}, followed by whole entries.
@@ -16,6 +19,8 @@ public final class StreamResponse implements AutoCloseable {
     private final MessageLite header;
     private ByteBuf entries; // null if there are none, or they were handed over
     private ByteBudget.Charge charge; // null if there is none, or it was handed over
+
+    private List<StreamResponse> parts = List.of();
 
     private StreamResponse(MessageLite header, ByteBuf entries, ByteBudget.Charge charge) {
         this.header = header;
@@ -36,6 +41,13 @@ public final class StreamResponse implements AutoCloseable {
     /** Creates a response with entries, and takes ownership of them. */
     public static StreamResponse of(MessageLite header, ByteBuf entries, ByteBudget.Charge charge) {
         return new StreamResponse(header, entries, charge);
+    }
+
+    /** Creates a response that consists of {@link Parts}, and takes ownership of them. */
+    static StreamResponse ofParts(List<StreamResponse> parts) {
+        StreamResponse merged = of(parts.get(0).header.getDefaultInstanceForType());
+        merged.parts = parts;
+        return merged;
     }
 
     /** Returns the message without the entries. */
@@ -71,16 +83,33 @@ public final class StreamResponse implements AutoCloseable {
 
     /** Returns the length of the whole response on the wire. */
     public int serializedBytes() {
-        return header.getSerializedSize() + entryBytes();
+        int bytes = header.getSerializedSize() + entryBytes();
+        for (StreamResponse part : parts) {
+            bytes += Parts.bytesAsPart(part.serializedBytes());
+        }
+        return bytes;
+    }
+
+    /** Writes all that follows the header, and releases the entries. */
+    void copyContent(OutputStream target) throws IOException {
+        for (StreamResponse part : parts) {
+            Parts.writePrefix(part.serializedBytes(), target);
+            target.write(part.header.toByteArray());
+            part.copyContent(target);
+        }
+        if (entries != null) {
+            entries.getBytes(entries.readerIndex(), target, entries.readableBytes());
+            releaseEntries();
+        }
     }
 
     int entryBytes() {
         return entries == null ? 0 : entries.readableBytes();
     }
 
-    /** Returns the entries, which this response still owns, or null if there are none. */
-    ByteBuf entries() {
-        return entries;
+    /** Returns whether the transport can take the entries as they are. */
+    boolean hasInjectableEntries() {
+        return entries instanceof FileEntries || (entries != null && entries.isDirect());
     }
 
     /**
@@ -88,23 +117,30 @@ public final class StreamResponse implements AutoCloseable {
      * released.
      */
     ByteBuf detachEntries() {
-        ByteBuf detached = new ChargedBuffer(entries, charge);
+        ByteBuf detached = entries;
+        if (entries instanceof FileEntries inFile) {
+            inFile.onRelease(charge::release);
+        } else {
+            detached = new ChargedBuffer(entries, charge);
+        }
         entries = null;
         charge = null;
         return detached;
     }
 
     /**
-     * Returns the charge if it was not handed over with the entries. It then belongs to bytes that
-     * gRPC has copied and still holds. The caller must release it.
+     * Passes on the charges that were not handed over with the entries. They then belong to bytes
+     * that gRPC has copied and still holds. The receiver must release them.
      */
-    public Optional<ByteBudget.Charge> takeCharge() {
-        Optional<ByteBudget.Charge> taken = Optional.ofNullable(charge);
-        charge = null;
-        return taken;
+    void takeCharges(Consumer<ByteBudget.Charge> receiver) {
+        parts.forEach(part -> part.takeCharges(receiver));
+        if (charge != null) {
+            receiver.accept(charge);
+            charge = null;
+        }
     }
 
-    void releaseEntries() {
+    private void releaseEntries() {
         if (entries != null) {
             entries.release();
             entries = null;
@@ -115,6 +151,7 @@ public final class StreamResponse implements AutoCloseable {
     @Override
     public void close() {
         releaseEntries();
-        takeCharge().ifPresent(ByteBudget.Charge::release);
+        parts.forEach(StreamResponse::close);
+        takeCharges(ByteBudget.Charge::release);
     }
 }

@@ -41,18 +41,13 @@ import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
-import io.taffrail.broker.config.NodeConfig;
-import io.taffrail.broker.peer.NettyChannelFactory;
-import io.taffrail.broker.storage.Machine;
 import io.taffrail.broker.testing.HangingFiles;
 import io.taffrail.logstore.files.NioFileSystem;
-import io.taffrail.model.Clock;
 import io.taffrail.model.batch.Partitioner;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -80,23 +75,9 @@ class HungLogTest {
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
-        List<String> settings =
-                List.of(
-                        "data.dir=" + folder,
-                        "api.listen=127.0.0.1:0",
-                        "http.listen=127.0.0.1:0",
-                        "raft.listen=127.0.0.1:0",
-                        "disk.reserve.bytes=0",
-                        "api.stop.grace.ms=0",
-                        "retention.interval.ms=100");
-        node =
-                Node.start(
-                        NodeConfig.load(Optional.empty(), Map.of(), settings),
-                        new NodeEnvironment(
-                                FILES, Machine.LOCAL, Clock.SYSTEM, new NettyChannelFactory()),
-                        why -> {});
-        channel = new NettyChannelFactory().open(node.apiAddress());
-        await(() -> node.notReadyReasons().isEmpty());
+        LocalNode local = LocalNode.start(folder, FILES, "retention.interval.ms=100");
+        node = local.node();
+        channel = local.channel();
         createWithARecord("sound");
     }
 
@@ -319,7 +300,7 @@ class HungLogTest {
         fetch.write(openAtTheEnd(2, "sound", delivery));
         assertThat(List.of(fetch.read(), fetch.read())).allMatch(FetchResponse::hasOpened);
         Future<?> hangs = FILES.hang(READ, topic + "-0");
-        append(topic, 1).get();
+        append(topic, 20_000).get(); // too large for the memory of the tail
         hangs.get();
 
         append("sound", 1).get();
@@ -331,6 +312,21 @@ class HungLogTest {
         assertThat(fetch.read())
                 .returns(1, FetchResponse::getSlot)
                 .returns(1L, FetchResponse::getCostRecords);
+        fetch.cancel("the test is over", null);
+    }
+
+    @Test
+    void aReaderAtTheTailGetsSmallAppendsWithoutTheDisk() throws Exception {
+        createWithARecord("recent");
+        var fetch =
+                LogServiceGrpc.newBlockingV2Stub(channel).withDeadlineAfter(20, SECONDS).fetch();
+        fetch.write(openAtTheEnd(1, "recent", Delivery.DELIVERY_BATCHES));
+        assertThat(fetch.read().hasOpened()).isTrue();
+        var unused = FILES.hang(READ, "recent-0");
+
+        append("recent", 1).get();
+
+        assertThat(fetch.read().getCostRecords()).isEqualTo(1);
         fetch.cancel("the test is over", null);
     }
 

@@ -137,6 +137,21 @@ class SlotPumpTest {
     }
 
     @Test
+    void aSlotAtTheTailPassesThoseThatCatchUpButOnlyOnce() {
+        pump.enqueue(new Reader("read", 1));
+        pump.run();
+        call.ready = false;
+        runAll();
+        pump.enqueue(new Sender("behind", 1));
+        pump.enqueueAtTail(new Sender("tail", 2));
+
+        call.ready = true;
+        pump.run();
+
+        assertThat(events).containsExactly("tail", "read", "behind", "tail");
+    }
+
+    @Test
     void letsSlotsReadInTurn() {
         pump.enqueue(new Reader("a", 2));
         pump.enqueue(new Reader("b", 2));

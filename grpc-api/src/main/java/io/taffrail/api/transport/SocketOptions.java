@@ -14,8 +14,7 @@ import java.util.Optional;
 
 /**
  * Options of connections that carry records. By default, Netty moves only 64 KiB with each system
- * call, and consuming is a quarter slower. Larger HTTP/2 frames would save up to 12 % of the CPU
- * time as well, but gRPC has no setting for them.
+ * call, and consuming is a quarter slower.
  */
 public final class SocketOptions {
     /**
@@ -50,7 +49,7 @@ public final class SocketOptions {
     public static NettyChannelBuilder channel(HostPort address, Optional<SslContext> tls) {
         NettyChannelBuilder channel =
                 NettyChannelBuilder.forAddress(address.host(), address.port());
-        tls.ifPresentOrElse(channel::sslContext, channel::usePlaintext);
+        tls.ifPresentOrElse(channel::sslContext, () -> LargeFrames.use(channel));
         return channel.withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITES)
                 .withOption(READ_SIZES, READS)
                 .withOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT);

@@ -68,6 +68,19 @@ interface ForwardingTests {
         }
     }
 
+    @Test
+    default void followersGetLargeEntriesFromTheLeadersFile() throws Exception {
+        String topic = cluster().createTopic("from-file", 0);
+        String metric = "taffrail_entries_sent_bytes_total{way=\"file\"}";
+        double before = cluster().processes().node(0).process().metric(metric);
+        String value = "x".repeat(500_000);
+
+        assertThat(append(1, topic, 0, value)).isZero();
+
+        assertThat(cluster().processes().node(0).process().metric(metric) - before)
+                .isGreaterThan(value.length());
+    }
+
     /** Returns the offset of the record. */
     private long append(int broker, String topic, int partition, String value) {
         NewRecord.Builder record = NewRecord.newBuilder().setValue(ByteString.copyFromUtf8(value));

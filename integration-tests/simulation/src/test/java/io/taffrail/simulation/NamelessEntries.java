@@ -3,10 +3,14 @@ package io.taffrail.simulation;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import io.taffrail.api.Parts;
+import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -28,6 +32,10 @@ final class NamelessEntries implements UnaryOperator<byte[]> {
 
     @Override
     public byte[] apply(byte[] message) {
+        ReceivedMessage received = ReceivedMessage.read(new ByteArrayInputStream(message));
+        if (received.hasParts()) {
+            return applyToEach(received.parts());
+        }
         ByteBuffer changed = ByteBuffer.wrap(message.clone());
         int at = entriesAt(message);
         while (at < message.length) {
@@ -35,6 +43,19 @@ final class NamelessEntries implements UnaryOperator<byte[]> {
             at += RecordBatchLayout.entryBytes(changed, at);
         }
         return changed.array();
+    }
+
+    private byte[] applyToEach(List<ReceivedMessage> parts) {
+        ByteArrayOutputStream merged = new ByteArrayOutputStream();
+        try {
+            for (ReceivedMessage part : parts) {
+                Parts.writePrefix(part.bytes().size(), merged);
+                merged.write(apply(part.bytes().toByteArray()));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return merged.toByteArray();
     }
 
     /** Returns where the batches start. They are the last field of the message. */

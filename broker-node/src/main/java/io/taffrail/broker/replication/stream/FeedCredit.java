@@ -45,6 +45,11 @@ final class FeedCredit {
         return share;
     }
 
+    /** Returns the size that the next share has at least. It is 0 if there is no credit. */
+    int leastShare() {
+        return (int) Math.max(0, Math.min(MIN_SHARE_BYTES, bytes));
+    }
+
     /** Corrects a share to the bytes that were sent: fewer, or one entry that is larger. */
     void settle(int share, int sentBytes) {
         grant((long) share - sentBytes);

@@ -2,15 +2,19 @@
 package io.taffrail.broker.replication.stream;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.taffrail.broker.replication.FailedLog;
 import io.taffrail.broker.replication.ReplicaSubscription;
+import io.taffrail.broker.stream.EntryHeaders;
 import io.taffrail.broker.stream.EntrySource;
+import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.LogSlice.SliceRevokedException;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,8 +30,10 @@ final class FeedReads {
     private static final int MAX_ATTEMPTS = 3;
 
     private final EntrySource source;
+    private final ZeroCopy zeroCopy;
 
-    FeedReads(EntrySource source) {
+    FeedReads(EntrySource source, ZeroCopy zeroCopy) {
+        this.zeroCopy = zeroCopy;
         this.source = source;
     }
 
@@ -37,8 +43,14 @@ final class FeedReads {
          * Entries to send. The owner of the outcome must release them.
          *
          * @param epochBefore leader epoch of the entry before {@code fromOffset}
+         * @param digest present if the entries are sent from their file
          */
-        record Run(long fromOffset, long nextOffset, OptionalInt epochBefore, ByteBuf entries)
+        record Run(
+                long fromOffset,
+                long nextOffset,
+                OptionalInt epochBefore,
+                ByteBuf entries,
+                OptionalInt digest)
                 implements Outcome {
             @Override
             public void discard() {
@@ -59,11 +71,32 @@ final class FeedReads {
         default void discard() {}
     }
 
-    Outcome read(ReplicaSubscription subscription, long fromOffset, int maxBytes) {
+    /** Returns a run of entries that are in memory, if there is one. Does not block. */
+    static Optional<Outcome> recent(
+            ReplicaSubscription subscription, long fromOffset, int maxBytes) {
+        return subscription
+                .readRecent(fromOffset, maxBytes)
+                .map(
+                        recent ->
+                                new Outcome.Run(
+                                        fromOffset,
+                                        recent.nextOffset(),
+                                        subscription.epochBefore(fromOffset),
+                                        Unpooled.wrappedBuffer(recent.entries()),
+                                        OptionalInt.empty()));
+    }
+
+    /**
+     * Reads a run.
+     *
+     * @param fromFile whether it may be sent from its file
+     */
+    Outcome read(
+            ReplicaSubscription subscription, long fromOffset, int maxBytes, boolean fromFile) {
         try {
             for (int attempt = 1; ; attempt++) {
                 try {
-                    return readOnce(subscription, fromOffset, maxBytes);
+                    return readOnce(subscription, fromOffset, maxBytes, fromFile);
                 } catch (SliceRevokedException e) {
                     if (attempt == MAX_ATTEMPTS) {
                         throw e;
@@ -86,7 +119,8 @@ final class FeedReads {
         }
     }
 
-    private Outcome readOnce(ReplicaSubscription subscription, long fromOffset, int maxBytes)
+    private Outcome readOnce(
+            ReplicaSubscription subscription, long fromOffset, int maxBytes, boolean fromFile)
             throws IOException {
         LogReadResult result = subscription.read(fromOffset, maxBytes);
         if (result instanceof LogReadResult.OutOfRange range) {
@@ -103,7 +137,19 @@ final class FeedReads {
         }
         long nextOffset = slice.nextOffset();
         OptionalInt epochBefore = subscription.epochBefore(fromOffset);
-        return new Outcome.Run(fromOffset, nextOffset, epochBefore, source.take(slice));
+        try {
+            Optional<EntryHeaders> headers =
+                    fromFile ? zeroCopy.headersOf(slice) : Optional.empty();
+            return new Outcome.Run(
+                    fromOffset,
+                    nextOffset,
+                    epochBefore,
+                    headers.isPresent() ? zeroCopy.take(slice, slice.bytes()) : source.take(slice),
+                    headers.stream().mapToInt(EntryHeaders::digest).findAny());
+        } catch (IOException | RuntimeException | Error e) {
+            slice.close();
+            throw e;
+        }
     }
 
     private static LogFailure outOfRange(long fromOffset, LogReadResult.OutOfRange range) {

@@ -2,10 +2,12 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.broker.stream.ByteBudget;
+import io.taffrail.broker.stream.ZeroCopy;
 
 /**
  * Objects that all feeds share.
  *
  * @param held counts the bytes that are not sent yet
  */
-record FeedServices(FeedEnvironment environment, FeedReads reads, ByteBudget held) {}
+record FeedServices(
+        FeedEnvironment environment, FeedReads reads, ZeroCopy zeroCopy, ByteBudget held) {}

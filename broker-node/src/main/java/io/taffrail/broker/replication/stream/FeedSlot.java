@@ -49,6 +49,7 @@ final class FeedSlot implements SlotPump.Slot {
     private final TopicId topicId;
     private final FollowerOpen followerOpen;
     private final ByteBudget.Share held;
+    private final boolean checksDigests;
     private final AtomicBoolean woken = new AtomicBoolean();
 
     private ReplicaSubscription source; // null until the leader accepted
@@ -78,6 +79,7 @@ final class FeedSlot implements SlotPump.Slot {
         this.open = open;
         this.topicId = TopicIdTranslator.toModel(open.getTopicId());
         this.followerOpen = SubscriptionTranslator.toModel(follower, open);
+        this.checksDigests = follower.getChecksDigests();
         this.held = feed.services().held().share();
     }
 
@@ -228,25 +230,35 @@ final class FeedSlot implements SlotPump.Slot {
             read();
         }
         // A run that is being read carries the marks.
-        if (!reading && !source.marks().equals(sentMarks)) {
+        if (!ended && !reading && !source.marks().equals(sentMarks)) {
             feed.marks().enqueue(this);
         }
     }
 
     private void read() {
         boolean inMemory = atTail && nanoTime() - atTailNanos < TAIL_AGE.toNanos();
-        if (!feed.pump().mayRead(this, inMemory)) {
+        Optional<Outcome> recent =
+                inMemory
+                        ? FeedReads.recent(source, nextOffset, feed.credit().leastShare())
+                        : Optional.empty();
+        if (recent.isEmpty() && !feed.pump().mayRead(this, inMemory)) {
             return;
         }
         int share = feed.credit().takeShare(this);
-        if (share > 0) {
+        if (recent.isPresent()) {
+            if (new Finished(share, recent.get()).deliver()) {
+                feed.pump().enqueue(this);
+            }
+        } else if (share > 0) {
             reading = true;
             feed.pump().read(this, inMemory, queues, () -> new Finished(share, read(share)));
         }
     }
 
     private Outcome read(int maxBytes) {
-        return feed.services().reads().read(source, nextOffset, maxBytes);
+        return feed.services()
+                .reads()
+                .read(source, nextOffset, maxBytes, checksDigests && feed.stream().sendsFiles());
     }
 
     private final class Finished implements SlotPump.ReadResult {
@@ -303,6 +315,8 @@ final class FeedSlot implements SlotPump.Slot {
                         .setLeaderEpoch(leaderEpoch)
                         .addMarks(takeMarks());
         run.epochBefore().ifPresent(header::setEpochBefore);
+        run.digest().ifPresent(header::setDigest);
+        feed.services().zeroCopy().count(run.entries());
         nextOffset = run.nextOffset();
         ByteBudget.Charge charge = held.reserve(run.entries().capacity()).orElseThrow();
         feed.pump().send(StreamResponse.of(header.build(), run.entries(), charge));

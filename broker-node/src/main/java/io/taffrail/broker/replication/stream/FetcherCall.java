@@ -7,6 +7,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.taffrail.api.Parts;
 import io.taffrail.api.internal.v1.ReplicaMarks;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicateRequest;
@@ -65,7 +66,7 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
         ClientCall<ReplicateRequest, ReplicaPush> call =
                 channel.newCall(METHOD, CallOptions.DEFAULT.withExecutor(fetcher.thread()));
         FetcherCall started = new FetcherCall(fetcher, call);
-        call.start(started, new Metadata());
+        call.start(started, Parts.allowed());
         call.request(PREFETCH);
         call.sendMessage(
                 ReplicateRequest.newBuilder()
@@ -88,7 +89,11 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
         heard = true;
         heardNanos = fetcher.nanoTime();
         fetcher.heard();
-        take(push);
+        if (push.parts().isEmpty()) {
+            take(push);
+        } else {
+            push.parts().forEach(this::take);
+        }
         call.request(1);
     }
 

@@ -380,6 +380,9 @@ final class FetcherSlot {
                         marked.marks().getSubscription(),
                         SubscriptionTranslator.toModel(marked.marks()));
             } else if (message instanceof Pushed pushed) {
+                if (pushed.push().wasChangedOnItsWay()) {
+                    return Next.OPEN;
+                }
                 Next next =
                         target.append(
                                 SubscriptionTranslator.runOf(pushed.push().header()),

@@ -19,6 +19,7 @@ public record FollowerIdentity(int brokerId, Supplier<String> clusterId, LongSup
                 .setBrokerEpoch(brokerEpoch.getAsLong())
                 .setLeaderId(leaderId)
                 .setTrafficClass(traffic.toProto())
+                .setChecksDigests(true)
                 .build();
     }
 }

@@ -2,6 +2,7 @@
 package io.taffrail.broker.replication.stream;
 
 import com.google.rpc.Status;
+import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.ReplicaStreamOpen;
@@ -57,13 +58,17 @@ final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
 
     /** Starts to serve a call. */
     static ServerCall.Listener<ReplicateRequest> start(
-            FeedServices services, ServerCall<ReplicateRequest, StreamResponse> call) {
+            FeedServices services,
+            ServerCall<ReplicateRequest, StreamResponse> call,
+            Metadata headers) {
         FeedEnvironment environment = services.environment();
         ServerStream<ReplicateRequest, StreamResponse> stream =
                 new ServerStream<>(call, environment.readers(), environment.timer());
         call.setOnReadyThreshold(ON_READY_THRESHOLD_BYTES);
         stream.sendHeaders();
-        return stream.serve(new ReplicaFeed(services, stream));
+        ReplicaFeed feed = new ReplicaFeed(services, stream);
+        feed.pump.mergeFor(headers);
+        return stream.serve(feed);
     }
 
     // Events of the stream

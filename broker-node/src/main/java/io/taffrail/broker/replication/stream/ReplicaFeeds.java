@@ -12,6 +12,7 @@ import io.taffrail.broker.stream.EntrySource;
 import io.taffrail.broker.stream.InjectingAllocator;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.stream.StreamResponseMarshaller;
+import io.taffrail.broker.stream.ZeroCopy;
 import java.util.Optional;
 
 /**
@@ -27,12 +28,16 @@ public final class ReplicaFeeds {
      *
      * @param allocator allocator of the server's connections; empty to copy always
      */
-    public ReplicaFeeds(FeedEnvironment environment, Optional<InjectingAllocator> allocator) {
+    public ReplicaFeeds(
+            FeedEnvironment environment,
+            Optional<InjectingAllocator> allocator,
+            ZeroCopy zeroCopy) {
         this.allocator = allocator;
         EntrySource source = allocator.map(EntrySource::direct).orElseGet(EntrySource::heap);
         // Needs no limit, because the followers' credit and gRPC's buffers already limit the bytes.
         ByteBudget held = new ByteBudget(Long.MAX_VALUE, change -> {});
-        this.services = new FeedServices(environment, new FeedReads(source), held);
+        this.services =
+                new FeedServices(environment, new FeedReads(source, zeroCopy), zeroCopy, held);
     }
 
     /** Returns the bytes of all runs that are not sent yet. */
@@ -54,7 +59,7 @@ public final class ReplicaFeeds {
                         .addMethod(method)
                         .build();
         return ServerServiceDefinition.builder(descriptor)
-                .addMethod(method, (call, headers) -> ReplicaFeed.start(services, call))
+                .addMethod(method, (call, headers) -> ReplicaFeed.start(services, call, headers))
                 .build();
     }
 }

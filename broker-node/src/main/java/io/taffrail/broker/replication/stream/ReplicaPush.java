@@ -2,10 +2,19 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.api.internal.v1.ReplicateResponse;
+import io.taffrail.broker.stream.EntryHeaders;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Message from a leader: a response without {@code batches}, and the entries that followed it,
  * unchanged.
+ *
+ * @param parts messages of which this one consists; then it has nothing else
  */
-record ReplicaPush(ReplicateResponse header, ByteBuffer entries) {}
+record ReplicaPush(ReplicateResponse header, ByteBuffer entries, List<ReplicaPush> parts) {
+    /** Returns whether the entries are not those that the leader meant to send (P26). */
+    boolean wasChangedOnItsWay() {
+        return header.hasDigest() && !EntryHeaders.haveDigest(entries, header.getDigest());
+    }
+}

@@ -5,6 +5,8 @@ import io.grpc.MethodDescriptor;
 import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.internal.v1.ReplicateResponse;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Parser of messages from leaders. Does not decode entries, because the log checks them when it
@@ -13,12 +15,22 @@ import java.io.InputStream;
 final class ReplicaPushMarshaller implements MethodDescriptor.Marshaller<ReplicaPush> {
     @Override
     public ReplicaPush parse(InputStream stream) {
-        ReceivedMessage.Parts<ReplicateResponse> parts =
-                ReceivedMessage.read(stream)
-                        .split(
-                                ReplicateResponse.parser(),
-                                field -> field == ReplicateResponse.BATCHES_FIELD_NUMBER);
-        return new ReplicaPush(parts.header(), parts.content());
+        ReceivedMessage message = ReceivedMessage.read(stream);
+        if (!message.hasParts()) {
+            return single(message);
+        }
+        return new ReplicaPush(
+                ReplicateResponse.getDefaultInstance(),
+                ByteBuffer.allocate(0),
+                message.parts().stream().map(ReplicaPushMarshaller::single).toList());
+    }
+
+    private static ReplicaPush single(ReceivedMessage message) {
+        ReceivedMessage.Split<ReplicateResponse> split =
+                message.split(
+                        ReplicateResponse.parser(),
+                        field -> field == ReplicateResponse.BATCHES_FIELD_NUMBER);
+        return new ReplicaPush(split.header(), split.content(), List.of());
     }
 
     /** Throws an exception, because a follower does not send these messages. */

@@ -7,9 +7,11 @@ import static io.taffrail.broker.replication.stream.ReplicationFixture.partition
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.api.internal.v1.ReplicaStreamOpen;
+import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
 import io.taffrail.api.internal.v1.TrafficClass;
 import io.taffrail.broker.replication.ReplicaMarks;
+import io.taffrail.broker.stream.EntryHeaders;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.testsupport.SimulatedDisk;
@@ -117,6 +119,28 @@ class ReplicaFetcherTest {
                 "the credit for the dropped bytes is granted again",
                 () -> call.creditBytes() > LIMITS.inSyncCreditBytes() + 30_000);
         assertThat(target.log().logEndOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void appendsNoValidEntriesThatDifferFromThoseOfTheDigest() {
+        ScriptedLeader.Call call = awaitCall(0);
+        SubscriptionOpen first = awaitOpen(call, 0);
+        List<byte[]> entry = entries(EPOCH);
+        int digest =
+                new EntryHeaders(ByteBuffer.wrap(entry.get(0), 0, RecordBatchLayout.HEADER_BYTES))
+                        .digest();
+        ReplicateResponse.Builder run =
+                ReplicateResponse.newBuilder()
+                        .setSlot(first.getSlot())
+                        .setLeaderEpoch(EPOCH)
+                        .setNextOffset(1);
+
+        call.push(run.setSubscription(first.getSubscription()).setDigest(digest + 1), entry);
+        SubscriptionOpen second = awaitOpen(call, 1);
+        assertThat(second.getLogEndOffset()).isZero();
+
+        call.push(run.setSubscription(second.getSubscription()).setDigest(digest), entry);
+        await("the entry is appended", () -> target.log().logEndOffset() == 1);
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
 import io.taffrail.broker.stream.InjectingAllocator;
+import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.broker.testing.FakeClusterView;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
@@ -81,7 +82,8 @@ final class ReplicationFixture implements AutoCloseable {
         feeds =
                 new ReplicaFeeds(
                         new FeedEnvironment(LEADER, cluster, sources, threads, timer, Clock.SYSTEM),
-                        Optional.of(allocator));
+                        Optional.of(allocator),
+                        new ZeroCopy(allocator, threads, timer));
         fetchers =
                 new ReplicaFetchers(
                         new FetcherEnvironment(

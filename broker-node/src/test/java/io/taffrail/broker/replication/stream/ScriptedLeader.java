@@ -121,6 +121,10 @@ final class ScriptedLeader {
             if (epochBefore != null) {
                 run.setEpochBefore(epochBefore);
             }
+            push(run, entries);
+        }
+
+        void push(ReplicateResponse.Builder run, List<byte[]> entries) {
             ByteBuf bytes = Unpooled.wrappedBuffer(entries.toArray(new byte[0][]));
             ByteBudget.Charge charge =
                     new ByteBudget(Long.MAX_VALUE, change -> {}).share().reserve(1).orElseThrow();

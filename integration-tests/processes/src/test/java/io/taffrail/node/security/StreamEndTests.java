@@ -137,4 +137,28 @@ abstract class StreamEndTests {
                             topic.equals("slots") ? Code.OK_VALUE : Code.PERMISSION_DENIED_VALUE);
         }
     }
+
+    @Test
+    void eachPartOfAMessageNeedsItsOwnPermission() throws Exception {
+        node.createTopics("part", "other-part");
+        node.allow("token:part write topic:part");
+        ProduceRequest.Builder message = ProduceRequest.newBuilder();
+        for (String topic : List.of("part", "other-part")) {
+            int slot = message.getPartsCount() + 1;
+            message.addPartsBuilder()
+                    .setSlot(slot)
+                    .setOpen(ProduceOpen.newBuilder().setTopic(topic));
+        }
+        var produce = LogServiceGrpc.newBlockingV2Stub(node.channel(node.token("part"))).produce();
+
+        produce.write(message.build());
+
+        assertThat(List.of(produce.read(), produce.read()))
+                .extracting(
+                        response ->
+                                response.getSlot()
+                                        + ": "
+                                        + Code.forNumber(response.getClosed().getCode()))
+                .containsExactlyInAnyOrder("1: OK", "2: PERMISSION_DENIED");
+    }
 }

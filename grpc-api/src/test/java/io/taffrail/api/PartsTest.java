@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Metadata;
+import io.taffrail.api.v1.FetchOpen;
+import io.taffrail.api.v1.FetchRequest;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class PartsTest {
+    private final List<String> sent = new ArrayList<>();
+    private final PartsCollector<String> collector =
+            new PartsCollector<>(parts -> String.join("+", parts), sent::add);
+
+    @Test
+    void smallMessagesAreMergedAndALargeOneKeepsItsPlace() {
+        collector.send("a", 100, Parts.MAX_BYTES);
+        collector.send("b", 100, Parts.MAX_BYTES);
+        collector.send("large", Parts.MAX_PART_BYTES, Parts.MAX_BYTES);
+        collector.send("c", 100, Parts.MAX_BYTES);
+        assertThat(sent).containsExactly("a+b", "large");
+
+        collector.flush();
+        assertThat(sent).containsExactly("a+b", "large", "c");
+    }
+
+    @Test
+    void noMergedMessageExceedsWhatTheReceiverAllows() {
+        int twoParts = 2 * Parts.bytesAsPart(100);
+        List.of("a", "b", "c").forEach(each -> collector.send(each, 100, twoParts));
+        List.of("d", "e").forEach(each -> collector.send(each, 100, twoParts - 1));
+        collector.send("f", 100, 0);
+
+        assertThat(sent).containsExactly("a+b", "c", "d", "e", "f");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, 1000", "99999999999, 262144", "-5, 0", "yes, 0", "'', 0"})
+    void theHeaderAllowsAtMostTheLargestSize(String value, int bytes) {
+        Metadata headers = new Metadata();
+        assertThat(Parts.allowedBy(headers)).isZero();
+        headers.put(Metadata.Key.of("taffrail-parts", Metadata.ASCII_STRING_MARSHALLER), value);
+        assertThat(Parts.allowedBy(headers)).isEqualTo(bytes);
+    }
+
+    @Test
+    void partsAreWrittenAndSplitAsProtobufEncodesThem() throws IOException {
+        FetchRequest part =
+                FetchRequest.newBuilder()
+                        .setOpen(FetchOpen.newBuilder().setTopic("x".repeat(200)))
+                        .build();
+        ByteArrayOutputStream written = new ByteArrayOutputStream();
+        for (int i = 0; i < 2; i++) {
+            Parts.writePrefix(part.getSerializedSize(), written);
+            part.writeTo(written);
+        }
+
+        assertThat(written.toByteArray())
+                .isEqualTo(
+                        FetchRequest.newBuilder()
+                                .addParts(part)
+                                .addParts(part)
+                                .build()
+                                .toByteArray());
+        assertThat(ReceivedMessage.read(new ByteArrayInputStream(written.toByteArray())).parts())
+                .extracting(ReceivedMessage::bytes)
+                .containsExactly(part.toByteString(), part.toByteString());
+    }
+}
