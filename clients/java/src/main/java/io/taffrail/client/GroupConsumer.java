@@ -27,11 +27,11 @@ import java.util.concurrent.CompletableFuture;
  * <p>To share the work, start more consumers with the same group. They join and leave while the
  * others continue. Each partition has one owner at a time, so its records are processed in order.
  *
- * <p>Delivery is at least once. {@link #poll} commits the records that it returned before. {@link
- * #close} does not, because it also runs after an exception. If the process fails, the next owner
- * receives the records after the last commit again. With {@link
- * GroupConsumerSettings#withAutoCommit withAutoCommit(false)}, the application calls {@link
- * #commit}.
+ * <p>Delivery is at least once. {@link #poll} commits the records that it returned before: at once,
+ * or within a second if polls follow each other quickly. {@link #close} does not, because it also
+ * runs after an exception. If the process fails, the next owner receives the records after the last
+ * commit again. With {@link GroupConsumerSettings#withAutoCommit withAutoCommit(false)}, the
+ * application calls {@link #commit}.
  *
  * <p>Processing has no time limit, except {@link GroupConsumerSettings#releaseTimeout} when a
  * partition moves to another member. Failures of brokers only cause a pause; see {@link

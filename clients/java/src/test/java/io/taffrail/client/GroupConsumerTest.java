@@ -125,6 +125,26 @@ class GroupConsumerTest {
     }
 
     @Test
+    void mergesTheCommitsOfQuickPollsAndStoresTheLastWithoutAnotherPoll() {
+        cluster.createTopic("t", 1);
+        GroupConsumer consumer = consumer(GroupConsumerSettings.defaults());
+        store(P0, 0, 1);
+        read(consumer, 1);
+
+        long startNanos = System.nanoTime();
+        for (int n = 1; n < 200; n++) {
+            store(P0, n, n + 1);
+            read(consumer, 1);
+        }
+        assertThat(consumer.poll(Duration.ZERO)).isEmpty();
+
+        Conditions.await("the last commit", () -> groups.committed("t", 0) == 200);
+        long intervals =
+                Duration.ofNanos(System.nanoTime() - startNanos).dividedBy(Duration.ofMillis(100));
+        assertThat((long) groups.commitCalls.get()).isLessThanOrEqualTo(intervals + 2);
+    }
+
+    @Test
     void sharesPartitionsWithANewMember() {
         cluster.createTopic("t", 2);
         GroupConsumer first = consumer(GroupConsumerSettings.defaults().withListener(listener));

@@ -6,6 +6,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.taffrail.api.Parts;
 import io.taffrail.model.HostPort;
 import java.util.function.Consumer;
 
@@ -18,6 +19,7 @@ import java.util.function.Consumer;
  */
 public final class StreamCall<Q, A> {
     private final ClientCall<Q, A> call;
+    private volatile int allowedPartsBytes;
 
     private StreamCall(ClientCall<Q, A> call) {
         this.call = call;
@@ -26,6 +28,7 @@ public final class StreamCall<Q, A> {
     /**
      * Starts a call.
      *
+     * @param headers headers of the request
      * @param onAnswer receives the responses from gRPC, one at a time
      * @param onEnd called by gRPC once when the stream has ended, also if the broker ended it
      *     normally. gRPC may call it while a method of this object is running.
@@ -35,12 +38,19 @@ public final class StreamCall<Q, A> {
             HostPort address,
             Traffic traffic,
             MethodDescriptor<Q, A> method,
+            Metadata headers,
             Consumer<A> onAnswer,
             Consumer<Failure> onEnd) {
         ClientCall<Q, A> call =
                 channels.channel(address, traffic).newCall(method, CallOptions.DEFAULT);
+        StreamCall<Q, A> begun = new StreamCall<>(call);
         call.start(
                 new ClientCall.Listener<>() {
+                    @Override
+                    public void onHeaders(Metadata answered) {
+                        begun.allowedPartsBytes = Parts.allowedBy(answered);
+                    }
+
                     @Override
                     public void onMessage(A answer) {
                         onAnswer.accept(answer);
@@ -55,9 +65,14 @@ public final class StreamCall<Q, A> {
                                         : Failure.of(status, trailers, address));
                     }
                 },
-                new Metadata());
+                headers);
         call.request(1);
-        return new StreamCall<>(call);
+        return begun;
+    }
+
+    /** Returns {@link Parts#allowedBy} for the broker, which is 0 until it has answered. */
+    public int allowedPartsBytes() {
+        return allowedPartsBytes;
     }
 
     /** Sends a request. */

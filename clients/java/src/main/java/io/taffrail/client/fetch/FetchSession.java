@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,6 +64,10 @@ final class FetchSession implements FetchStream.Listener {
     private final ConsumerSettings settings;
     private final Connection connection;
     private final Map<PartitionRef, PartitionReader> readers = new LinkedHashMap<>();
+
+    /** Readers that may have records, in the order of their turns. Has all that do. */
+    private final Set<PartitionReader> ready = new LinkedHashSet<>();
+
     private final Map<HostPort, FetchStream> streams = new HashMap<>();
     private final Runnable onNews = this::lookForNewLeaders;
     private final Traffic lane;
@@ -150,6 +155,7 @@ final class FetchSession implements FetchStream.Listener {
     synchronized void unassign(PartitionRef partition) {
         PartitionReader left = readers.remove(partition);
         if (left != null) {
+            ready.remove(left);
             left.leaveSlot();
         }
     }
@@ -166,7 +172,10 @@ final class FetchSession implements FetchStream.Listener {
     }
 
     synchronized void setPaused(Collection<PartitionRef> partitions, boolean paused) {
-        partitions.forEach(partition -> reader(partition).setPaused(paused));
+        for (PartitionRef partition : partitions) {
+            reader(partition).setPaused(paused);
+            ready.add(reader(partition));
+        }
         notifyAll();
     }
 
@@ -298,6 +307,7 @@ final class FetchSession implements FetchStream.Listener {
             moveToLeader(reader, slot);
         }
         if (reader.hasRecords() || reader.isFinished()) {
+            ready.add(reader);
             notifyAll();
         }
     }
@@ -426,6 +436,7 @@ final class FetchSession implements FetchStream.Listener {
                 TaffrailException failure = reader.failure().get();
                 if (failure.retriable()) {
                     reader.clearFailure();
+                    ready.add(reader);
                     open(reader);
                 }
                 throw failure;
@@ -437,10 +448,11 @@ final class FetchSession implements FetchStream.Listener {
      * Returns the decoder of the next records, or null if there are none. Partitions take turns.
      */
     synchronized Loan lend() {
-        for (PartitionReader reader : readers.values()) {
+        while (!ready.isEmpty()) {
+            PartitionReader reader = ready.iterator().next();
+            ready.remove(reader);
             if (reader.hasRecords()) {
-                readers.remove(reader.partition()); // moves it behind the other partitions
-                readers.put(reader.partition(), reader);
+                ready.add(reader); // behind the other partitions
                 return new Loan(reader, reader.decoder(settings.checkCrcs()), reader.turn());
             }
         }
@@ -470,6 +482,11 @@ final class FetchSession implements FetchStream.Listener {
                 reader.fail(damage);
             }
         }
+    }
+
+    /** Sends the credit for the records that were taken back. */
+    synchronized void sendGrants() {
+        streams.values().forEach(FetchStream::flush);
     }
 
     /**

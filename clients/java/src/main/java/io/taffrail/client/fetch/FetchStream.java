@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.fetch;
 
+import io.taffrail.api.Parts;
+import io.taffrail.api.PartsCollector;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchClose;
 import io.taffrail.api.v1.FetchOpen;
@@ -48,9 +50,9 @@ final class FetchStream {
             return address;
         }
 
-        /** Grants more credit to the broker. */
+        /** Grants more credit to the broker, at the next {@link #flush}. */
         void grant(long bytes) {
-            send(FetchRequest.newBuilder().setDemand(Demand.newBuilder().setBytes(bytes)));
+            collect(FetchRequest.newBuilder().setDemand(Demand.newBuilder().setBytes(bytes)));
         }
 
         /** Closes the slot. Responses that still arrive for it are ignored. */
@@ -62,9 +64,13 @@ final class FetchStream {
         }
 
         private void send(FetchRequest.Builder request) {
-            if (!ended) {
-                call.send(request.setSlot(number).build());
-            }
+            collect(request);
+            flush();
+        }
+
+        private void collect(FetchRequest.Builder request) {
+            FetchRequest built = request.setSlot(number).build();
+            unsent.send(built, built.getSerializedSize(), call.allowedPartsBytes());
         }
     }
 
@@ -73,6 +79,9 @@ final class FetchStream {
     private final Listener listener;
     private final StreamCall<FetchRequest, FetchResponse> call;
     private final Map<Integer, Slot> slots = new HashMap<>();
+    private final PartsCollector<FetchRequest> unsent =
+            new PartsCollector<>(
+                    parts -> FetchRequest.newBuilder().addAllParts(parts).build(), this::transmit);
     private int lastSlot;
     private boolean ended;
     private long heardNanos = System.nanoTime();
@@ -101,9 +110,10 @@ final class FetchStream {
                         address,
                         lane,
                         FetchMethod.METHOD,
+                        Parts.allowed(),
                         response -> {
                             synchronized (lock) {
-                                onResponse(response);
+                                onMessage(response);
                             }
                         },
                         failure ->
@@ -113,6 +123,17 @@ final class FetchStream {
                                                 onEnd(failure);
                                             }
                                         }));
+    }
+
+    /** Sends the grants that wait. */
+    void flush() {
+        unsent.flush();
+    }
+
+    private void transmit(FetchRequest request) {
+        if (!ended) {
+            call.send(request);
+        }
     }
 
     boolean hasEnded() {
@@ -148,9 +169,17 @@ final class FetchStream {
         call.cancel("the consumer is closed");
     }
 
-    private void onResponse(FetchResponse response) {
+    private void onMessage(FetchResponse message) {
         channels.answered(address);
         heardNanos = System.nanoTime();
+        if (message.getPartsCount() == 0) {
+            onResponse(message);
+        } else {
+            message.getPartsList().forEach(this::onResponse);
+        }
+    }
+
+    private void onResponse(FetchResponse response) {
         if (response.hasOpened()) {
             idleIntervalNanos =
                     TimeUnit.MILLISECONDS.toNanos(response.getOpened().getIdleIntervalMs());

@@ -107,6 +107,7 @@ public final class StreamingConsumer implements Consumer {
                 session.throwFailure();
                 Waits.requireNotInterrupted();
                 takeRecords(records, maxRecords);
+                session.sendGrants();
                 if (!records.isEmpty() || !session.awaitRecords(deadlineNanos)) {
                     return records;
                 }

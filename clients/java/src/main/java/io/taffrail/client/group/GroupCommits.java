@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.group;
 
+import com.google.common.primitives.Ints;
 import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
@@ -11,6 +12,7 @@ import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.LogError;
 import io.taffrail.model.group.GrantedPosition;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -25,11 +27,21 @@ final class GroupCommits {
     /** Maximum number of positions in a request; see CommitRequest. */
     private static final int MAX_POSITIONS = 10_000;
 
+    /**
+     * Bounds of the pause after an automatic commit. It lasts a millisecond for each position,
+     * which limits what a member costs its coordinator, however often the application polls.
+     */
+    private static final int SHORTEST_PAUSE_MS = 100;
+
+    private static final int LONGEST_PAUSE_MS = 1_000;
+
     private final Connection connection;
     private final String groupId;
     private final GroupMembership membership;
     private final List<CompletableFuture<Void>> waiting = new ArrayList<>(); // for the next request
     private boolean running;
+    private boolean pausing; // after an automatic commit
+    private boolean dueAfterPause;
     private volatile Optional<TaffrailException> lastFailure = Optional.empty();
 
     GroupCommits(Connection connection, String groupId, GroupMembership membership) {
@@ -53,6 +65,36 @@ final class GroupCommits {
         }
         run(List.of(done));
         return done;
+    }
+
+    /**
+     * Commits now, or at the end of the pause after the last automatic commit. If that fails, the
+     * next commit includes its positions.
+     */
+    void commitSoon() {
+        synchronized (this) {
+            dueAfterPause = pausing;
+            if (pausing) {
+                return;
+            }
+            pausing = true;
+        }
+        int pauseMs =
+                Ints.constrainToRange(
+                        membership.uncommitted().size(), SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS);
+        connection.later(Duration.ofMillis(pauseMs), this::endPause);
+        var unused = commit();
+    }
+
+    private void endPause() {
+        boolean due;
+        synchronized (this) {
+            pausing = false;
+            due = dueAfterPause;
+        }
+        if (due) {
+            commitSoon();
+        }
     }
 
     private void run(List<CompletableFuture<Void>> callers) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.group;
 
+import io.grpc.Metadata;
 import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.v1.AssignmentChanges;
 import io.taffrail.api.v1.GroupServiceGrpc;
@@ -140,6 +141,7 @@ final class GroupMembership {
                         address,
                         Traffic.CONTROL,
                         GroupServiceGrpc.getJoinMethod(),
+                        new Metadata(),
                         response -> onResponse(stream, response),
                         why -> connection.later(Duration.ZERO, () -> onEnd(stream, why)));
         call.send(

@@ -85,6 +85,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private final PollPace pace; // guarded by polling
     private boolean finishing; // guarded by polling
     private volatile boolean woken;
+    private long gapsCheckedNanos = System.nanoTime(); // guarded by polling
     private volatile boolean closed; // no more polls
     private volatile boolean left; // no more commits
 
@@ -129,7 +130,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             membership.start();
             if (settings.autoCommit()) {
                 membership.processedAll();
-                var unused = commits.commit(); // if it fails, the next one includes its positions
+                commits.commitSoon();
             }
             List<ConsumerRecord> records =
                     awaitRecords(nowNanos + Waits.nanos(timeout), pace.nextLimit(nowNanos));
@@ -147,8 +148,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             }
             long waitNanos = Math.min(GAP_CHECK_NANOS, deadlineNanos - System.nanoTime());
             List<ConsumerRecord> records = deliver(read(Duration.ofNanos(waitNanos), maxRecords));
-            if (passGaps()) {
-                var unused = commits.commit();
+            if ((records.isEmpty() || isGapCheckDue()) && passGaps()) {
+                commits.commitSoon();
             }
             if (!records.isEmpty()) {
                 return records;
@@ -161,6 +162,14 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 return records;
             }
         }
+    }
+
+    /** Limits the checks of a busy member, because each looks at all its partitions. */
+    private boolean isGapCheckDue() {
+        long nowNanos = System.nanoTime();
+        boolean due = nowNanos - gapsCheckedNanos >= GAP_CHECK_NANOS;
+        gapsCheckedNanos = due ? nowNanos : gapsCheckedNanos;
+        return due;
     }
 
     /**

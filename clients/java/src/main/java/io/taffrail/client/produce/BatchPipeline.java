@@ -118,8 +118,15 @@ final class BatchPipeline {
         renewIdentity();
     }
 
+    /** Returns when the open batch was started, or empty unless it could be sent now. */
+    OptionalLong sendableSinceNanos() {
+        return again.isEmpty() && unanswered.size() < Math.min(maxInFlight, UNFILLED_IN_FLIGHT)
+                ? queue.openSinceNanos()
+                : OptionalLong.empty();
+    }
+
     /**
-     * Sends the next batch that is due. Returns false if there is none, or if too many are
+     * Sends the next batch that is sealed. Returns false if there is none, or if too many are
      * unanswered.
      */
     boolean sendNext(ProduceStream.Slot slot, long now) {
@@ -127,8 +134,7 @@ final class BatchPipeline {
             return false;
         }
         if (again.isEmpty()) {
-            ProducerBatch next =
-                    unanswered.size() < UNFILLED_IN_FLIGHT ? queue.take(now) : queue.takeFull();
+            ProducerBatch next = queue.takeFull();
             if (next == null) {
                 return false;
             }

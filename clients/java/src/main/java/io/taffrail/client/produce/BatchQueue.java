@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
@@ -31,19 +32,13 @@ final class BatchQueue {
 
     private final PartitionRef partition;
     private final int batchBytes;
-    private final long lingerNanos;
     private final Supplier<RecordBatchBuilder> builders;
     private final Deque<ProducerBatch> full = new ArrayDeque<>();
     private ProducerBatch open;
 
-    BatchQueue(
-            PartitionRef partition,
-            int batchBytes,
-            long lingerNanos,
-            Supplier<RecordBatchBuilder> builders) {
+    BatchQueue(PartitionRef partition, int batchBytes, Supplier<RecordBatchBuilder> builders) {
         this.partition = partition;
         this.batchBytes = batchBytes;
-        this.lingerNanos = lingerNanos;
         this.builders = builders;
     }
 
@@ -96,28 +91,16 @@ final class BatchQueue {
         }
     }
 
-    /**
-     * Removes and returns the next batch that is full or whose linger time is over. Returns null if
-     * there is none.
-     */
-    synchronized ProducerBatch take(long nowNanos) {
-        if (full.isEmpty() && open != null && nowNanos - open.createdNanos() >= lingerNanos) {
-            sealOpen();
-        }
-        return full.poll();
-    }
-
     /** Removes and returns the next batch that takes no more records, or null if there is none. */
     synchronized ProducerBatch takeFull() {
         return full.poll();
     }
 
-    /**
-     * Returns when the linger time of the open batch is over, or {@code nowNanos} if it is not the
-     * next batch to send.
-     */
-    synchronized long nextDueNanos(long nowNanos) {
-        return full.isEmpty() && open != null ? open.createdNanos() + lingerNanos : nowNanos;
+    /** Returns when the open batch was started, or empty unless it is the next batch to send. */
+    synchronized OptionalLong openSinceNanos() {
+        return full.isEmpty() && open != null
+                ? OptionalLong.of(open.createdNanos())
+                : OptionalLong.empty();
     }
 
     synchronized boolean isEmpty() {

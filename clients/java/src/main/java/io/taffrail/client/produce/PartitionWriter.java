@@ -15,6 +15,7 @@ import io.taffrail.model.LogError.Outcome;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Depending on the broker's answer, it sends a batch again, to the same or another broker, splits
  * it, requests a new producer epoch, or fails the batch. Used only on the producer's thread.
  */
-final class PartitionWriter {
+final class PartitionWriter implements Departures.Passenger {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionWriter.class);
 
     /**
@@ -53,11 +54,10 @@ final class PartitionWriter {
     private final long requestPatienceNanos;
 
     private ProduceStream.Slot slot; // null if there is none
-    private boolean opened;
+    private volatile boolean opened; // read by callers of send
     private boolean backingOff;
     private int pauses;
     private int triedEpoch = -1; // newest epoch with which a slot was opened
-    private boolean lingering;
     private long slotSinceNanos;
     private long movedNanos;
     private boolean moved;
@@ -96,24 +96,27 @@ final class PartitionWriter {
         while (opened && pipeline.sendNext(slot, now)) {
             slotSinceNanos = now;
         }
-        lingerOn(now);
+        if (opened) {
+            pipeline.sendableSinceNanos().ifPresent(slot::linger);
+        }
     }
 
-    /**
-     * Schedules the next call of {@link #pump} for the time when the open batch stops lingering.
-     */
-    private void lingerOn(long now) {
-        long dueNanos = queue.nextDueNanos(now);
-        if (opened && dueNanos > now && !lingering) {
-            lingering = true;
-            context.turn()
-                    .later(
-                            Duration.ofNanos(dueNanos - now),
-                            () -> {
-                                lingering = false;
-                                pump();
-                            });
+    @Override
+    public OptionalLong openSinceNanos() {
+        return queue.openSinceNanos();
+    }
+
+    @Override
+    public void depart() {
+        if (opened && pipeline.sendableSinceNanos().isPresent()) {
+            queue.seal();
+            pump();
         }
+    }
+
+    /** Returns whether a broker takes batches of this partition. Thread-safe. */
+    boolean isOpen() {
+        return opened;
     }
 
     private void open(long now) {
@@ -280,6 +283,7 @@ final class PartitionWriter {
             return;
         }
         lastFailure = Optional.empty(); // must happen before the record's future completes
+        pipeline.oldestSentNanos().ifPresent(from::answered);
         if (!pipeline.acknowledge(ack)) {
             from.breakOff("the broker acknowledged a batch that was not sent");
             return;

@@ -5,6 +5,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
+import io.taffrail.api.Parts;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ProduceResponse;
@@ -17,6 +18,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * Encoded ProduceRequest. A batch is written in its stored layout, which is valid protobuf and the
@@ -36,21 +38,44 @@ final class ProduceFrame {
     private final byte[] head;
     private final int headBytes;
     private final ProducedBatch batch; // null if there is none
+    private final List<ProduceFrame> parts;
 
-    private ProduceFrame(byte[] head, int headBytes, ProducedBatch batch) {
+    private ProduceFrame(
+            byte[] head, int headBytes, ProducedBatch batch, List<ProduceFrame> parts) {
+        this.parts = parts;
         this.head = head;
         this.headBytes = headBytes;
         this.batch = batch;
     }
 
-    private int bytes() {
-        return headBytes + (batch == null ? 0 : batch.records().remaining());
+    int bytes() {
+        int bytes = headBytes + (batch == null ? 0 : batch.records().remaining());
+        for (ProduceFrame part : parts) {
+            bytes += Parts.bytesAsPart(part.bytes());
+        }
+        return bytes;
+    }
+
+    private void writeTo(OutputStream target) throws IOException {
+        target.write(head, 0, headBytes);
+        if (batch != null) {
+            batch.writeRecords(target);
+        }
+        for (ProduceFrame part : parts) {
+            Parts.writePrefix(part.bytes(), target);
+            part.writeTo(target);
+        }
+    }
+
+    /** Encodes a request that consists of these {@link Parts}. */
+    static ProduceFrame ofParts(List<ProduceFrame> parts) {
+        return new ProduceFrame(new byte[0], 0, null, parts);
     }
 
     /** Encodes a request without batches, for example to open a slot. */
     static ProduceFrame of(ProduceRequest request) {
         byte[] bytes = request.toByteArray();
-        return new ProduceFrame(bytes, bytes.length, null);
+        return new ProduceFrame(bytes, bytes.length, null, List.of());
     }
 
     /**
@@ -70,7 +95,7 @@ final class ProduceFrame {
         ByteBuffer buffer = ByteBuffer.wrap(head);
         buffer.position(writeFields(slot, trace, head));
         batch.writeHeader(buffer);
-        return new ProduceFrame(head, buffer.position(), batch);
+        return new ProduceFrame(head, buffer.position(), batch, List.of());
     }
 
     private static int writeFields(int slot, TraceHeader trace, byte[] to) {
@@ -113,10 +138,7 @@ final class ProduceFrame {
 
         @Override
         public int drainTo(OutputStream target) throws IOException {
-            target.write(frame.head, 0, frame.headBytes);
-            if (frame.batch != null) {
-                frame.batch.writeRecords(target);
-            }
+            frame.writeTo(target);
             return frame.bytes();
         }
 

@@ -3,6 +3,8 @@ package io.taffrail.client.produce;
 
 import static io.taffrail.model.Invariants.check;
 
+import io.grpc.Metadata;
+import io.taffrail.api.PartsCollector;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.api.v1.ProduceRequest;
@@ -13,6 +15,7 @@ import io.taffrail.client.connection.StreamCall;
 import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.batch.ProducedBatch;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +41,17 @@ final class ProduceStream {
         }
 
         void send(ProducedBatch batch, TraceHeader trace) {
-            call.send(ProduceFrame.of(number, batch, trace));
+            sendSoon(ProduceFrame.of(number, batch, trace));
+        }
+
+        /** Lets the writer's open batch, which was started at this time, leave with the others. */
+        void linger(long sinceNanos) {
+            departures.add(writer, sinceNanos);
+        }
+
+        /** Called with the time at which a batch was sent that is acknowledged now. */
+        void answered(long sentNanos) {
+            departures.answered(sentNanos);
         }
 
         /** Leaves the slot. Responses that still arrive for it are ignored. */
@@ -60,10 +73,16 @@ final class ProduceStream {
     private final BrokerChannels channels;
     private final StreamCall<ProduceFrame, ProduceResponse> call;
     private final Map<Integer, Slot> slots = new HashMap<>();
+    private final ProducerTurn turn;
+    private final Departures departures;
+    private final PartsCollector<ProduceFrame> unsent =
+            new PartsCollector<>(ProduceFrame::ofParts, this::transmit);
     private int lastSlot;
     private boolean ended;
 
-    ProduceStream(HostPort address, BrokerChannels channels, ProducerTurn turn) {
+    ProduceStream(HostPort address, BrokerChannels channels, ProducerTurn turn, Duration linger) {
+        this.turn = turn;
+        this.departures = new Departures(linger, turn::nowNanos, turn::later);
         this.address = address;
         this.channels = channels;
         this.call =
@@ -72,6 +91,7 @@ final class ProduceStream {
                         address,
                         Traffic.PRODUCE,
                         ProduceFrame.METHOD,
+                        new Metadata(),
                         response -> turn.execute(() -> onResponse(response)),
                         failure -> turn.execute(() -> onEnd(failure)));
     }
@@ -84,14 +104,30 @@ final class ProduceStream {
         check(!ended, "cannot open a slot on a stream that has ended");
         Slot slot = new Slot(++lastSlot, writer);
         slots.put(slot.number, slot);
-        call.send(
+        sendSoon(
                 ProduceFrame.of(
                         ProduceRequest.newBuilder().setSlot(slot.number).setOpen(open).build()));
         return slot;
     }
 
+    /** Sends a frame, merged with those of the tasks that wait for the producer's thread. */
+    private void sendSoon(ProduceFrame frame) {
+        boolean isFirst = unsent.isEmpty();
+        unsent.send(frame, frame.bytes(), call.allowedPartsBytes());
+        if (isFirst && !unsent.isEmpty()) {
+            turn.execute(unsent::flush);
+        }
+    }
+
+    private void transmit(ProduceFrame frame) {
+        if (!ended) {
+            call.send(frame);
+        }
+    }
+
     /** Ends the stream without waiting for answers. No slot can be opened afterwards. */
     void finish() {
+        unsent.flush();
         ended = true;
         call.finish();
     }

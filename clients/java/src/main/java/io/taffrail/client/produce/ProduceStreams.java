@@ -4,6 +4,7 @@ package io.taffrail.client.produce;
 import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.client.connection.BrokerChannels;
 import io.taffrail.model.HostPort;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -13,9 +14,11 @@ import java.util.Map;
 final class ProduceStreams {
     private final BrokerChannels channels;
     private final ProducerTurn turn;
+    private final Duration linger;
     private final Map<HostPort, ProduceStream> streams = new HashMap<>();
 
-    ProduceStreams(BrokerChannels channels, ProducerTurn turn) {
+    ProduceStreams(BrokerChannels channels, ProducerTurn turn, Duration linger) {
+        this.linger = linger;
         this.channels = channels;
         this.turn = turn;
     }
@@ -24,7 +27,7 @@ final class ProduceStreams {
     ProduceStream.Slot open(HostPort address, PartitionWriter writer, ProduceOpen open) {
         ProduceStream stream = streams.get(address);
         if (stream == null || stream.hasEnded()) {
-            stream = new ProduceStream(address, channels, turn);
+            stream = new ProduceStream(address, channels, turn, linger);
             streams.put(address, stream);
         }
         return stream.open(writer, open);

@@ -47,6 +47,7 @@ public final class StreamingProducer implements Producer {
     private final Clock clock;
     private final BufferBudget budget;
     private final ProducerTurn turn;
+    private final StartedBatches started;
     private final Runnable onNews = this::lookForNewLeaders;
     private final WriterContext context;
     private final Duration tick;
@@ -71,6 +72,7 @@ public final class StreamingProducer implements Producer {
         this.onClose = onClose;
         this.budget = new BufferBudget(settings.maxBufferedBytes(), settings.maxBlock());
         this.turn = new ProducerTurn(clock, this::onBug);
+        this.started = new StartedBatches(turn, settings.linger());
         this.tick = tickLength(settings);
         this.context =
                 new WriterContext(
@@ -78,7 +80,7 @@ public final class StreamingProducer implements Producer {
                         connection,
                         budget,
                         turn,
-                        new ProduceStreams(connection.channels(), turn),
+                        new ProduceStreams(connection.channels(), turn, settings.linger()),
                         new IdentitySource(connection, turn),
                         builder -> spareBuilders.add(builder.reset()),
                         this::onFenced);
@@ -141,7 +143,9 @@ public final class StreamingProducer implements Producer {
             budget.giveBack(bytes);
             return CompletableFuture.failedFuture(writer.queue().refused(e));
         }
-        if (appended != BatchQueue.Appended.NOTHING_NEW) {
+        if (appended == BatchQueue.Appended.BATCH_STARTED && writer.isOpen()) {
+            started.add(writer);
+        } else if (appended != BatchQueue.Appended.NOTHING_NEW) {
             turn.execute(writer::pump);
         }
         if (appended == BatchQueue.Appended.BATCH_FULL && choosesFreely(record)) {
@@ -177,12 +181,7 @@ public final class StreamingProducer implements Producer {
     }
 
     private PartitionWriter newWriter(PartitionRef partition) {
-        BatchQueue queue =
-                new BatchQueue(
-                        partition,
-                        settings.batchBytes(),
-                        settings.linger().toNanos(),
-                        this::builder);
+        BatchQueue queue = new BatchQueue(partition, settings.batchBytes(), this::builder);
         return new PartitionWriter(partition, queue, context);
     }
 

@@ -42,6 +42,8 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
     /** Number of heartbeats that members have answered. */
     public final AtomicInteger heartbeatAnswers = new AtomicInteger();
 
+    public final AtomicInteger commitCalls = new AtomicInteger();
+
     /** Number of commits that fail with LEADER_UNKNOWN, as during a failover. */
     public final AtomicInteger failingCommits = new AtomicInteger();
 
@@ -80,6 +82,7 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
 
     @Override
     public synchronized void commit(CommitRequest request, StreamObserver<CommitResponse> answer) {
+        commitCalls.incrementAndGet();
         if (Misdeeds.takes(failingCommits)) {
             answer.onError(
                     StatusTranslator.toException(

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.produce;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+/**
+ * Times at which the batches for one broker leave that are not full. They leave together, when the
+ * oldest has lingered long enough. While the broker has not answered the last two departures, they
+ * keep growing: more tiny batches would only make it slower. Used only on the producer's thread.
+ */
+final class Departures {
+    private static final int IN_FLIGHT = 2;
+
+    /** Limit of that wait, because those departures may have had only partitions that hang. */
+    private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
+
+    /** Partition whose open batch waits. */
+    interface Passenger {
+        /** Returns when the open batch was started, or empty if it has left as a full one. */
+        OptionalLong openSinceNanos();
+
+        void depart();
+    }
+
+    private final long lingerNanos;
+    private final LongSupplier nanoTime;
+    private final BiConsumer<Duration, Runnable> later;
+    private final Set<Passenger> waiting = new LinkedHashSet<>();
+    private final Deque<Long> unanswered = new ArrayDeque<>(); // times of departures
+    private OptionalLong scheduledNanos = OptionalLong.empty();
+
+    Departures(Duration linger, LongSupplier nanoTime, BiConsumer<Duration, Runnable> later) {
+        this.lingerNanos = linger.toNanos();
+        this.nanoTime = nanoTime;
+        this.later = later;
+    }
+
+    /** Lets an open batch leave with the next departure. */
+    void add(Passenger partition, long openSinceNanos) {
+        waiting.add(partition);
+        lookAt(dueNanos(openSinceNanos));
+    }
+
+    /** Called with the time at which an acknowledged batch was sent. */
+    void answered(long sentNanos) {
+        boolean held = isHeld();
+        unanswered.removeIf(departedNanos -> departedNanos - sentNanos <= 0);
+        if (held && !isHeld()) {
+            lookAt(nanoTime.getAsLong());
+        }
+    }
+
+    /** One partition alone is never held, because it has its own limit of batches in flight. */
+    private boolean isHeld() {
+        return unanswered.size() >= IN_FLIGHT && waiting.size() > 1;
+    }
+
+    private long dueNanos(long openSinceNanos) {
+        return openSinceNanos
+                + (isHeld() ? Math.max(lingerNanos, LONGEST_WAIT.toNanos()) : lingerNanos);
+    }
+
+    private void lookAt(long nanos) {
+        if (scheduledNanos.isEmpty() || nanos - scheduledNanos.getAsLong() < 0) {
+            scheduledNanos = OptionalLong.of(nanos);
+            later.accept(Duration.ofNanos(nanos - nanoTime.getAsLong()), () -> look(nanos));
+        }
+    }
+
+    private void look(long plannedNanos) {
+        if (!scheduledNanos.equals(OptionalLong.of(plannedNanos))) {
+            return; // an earlier look has replaced this one
+        }
+        scheduledNanos = OptionalLong.empty();
+        long now = nanoTime.getAsLong();
+        waiting.removeIf(partition -> partition.openSinceNanos().isEmpty());
+        OptionalLong longest =
+                waiting.stream()
+                        .mapToLong(partition -> now - partition.openSinceNanos().orElse(now))
+                        .max();
+        if (longest.isEmpty()) {
+            return;
+        }
+        long due = dueNanos(now - longest.getAsLong());
+        if (due - now > 0) {
+            lookAt(due);
+        } else {
+            depart(now);
+        }
+    }
+
+    private void depart(long now) {
+        if (unanswered.size() == IN_FLIGHT) {
+            unanswered.remove();
+        }
+        unanswered.add(now);
+        List<Passenger> leaving = List.copyOf(waiting);
+        waiting.clear();
+        leaving.forEach(Passenger::depart);
+    }
+}

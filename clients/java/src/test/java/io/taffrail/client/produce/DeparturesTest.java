@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.produce;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.PriorityQueue;
+import org.junit.jupiter.api.Test;
+
+class DeparturesTest {
+    private record Task(long dueMs, Runnable work) {}
+
+    private final PriorityQueue<Task> tasks =
+            new PriorityQueue<>(Comparator.comparingLong(Task::dueMs));
+    private final List<String> departed = new ArrayList<>();
+    private long nowMs;
+    private final Departures departures =
+            new Departures(
+                    Duration.ofMillis(5),
+                    () -> MILLISECONDS.toNanos(nowMs),
+                    (delay, work) ->
+                            tasks.add(new Task(nowMs + Math.max(0, delay.toMillis()), work)));
+
+    private final class Batch implements Departures.Passenger {
+        private final String name;
+        private OptionalLong sinceNanos = OptionalLong.of(MILLISECONDS.toNanos(nowMs));
+
+        Batch(String name) {
+            this.name = name;
+        }
+
+        @Override
+        public OptionalLong openSinceNanos() {
+            return sinceNanos;
+        }
+
+        @Override
+        public void depart() {
+            departed.add(name + " at " + nowMs);
+        }
+    }
+
+    private Batch startAt(long ms, String name) {
+        runUntil(ms);
+        Batch batch = new Batch(name);
+        departures.add(batch, batch.sinceNanos.getAsLong());
+        return batch;
+    }
+
+    private void runUntil(long ms) {
+        while (!tasks.isEmpty() && tasks.element().dueMs() <= ms) {
+            nowMs = tasks.element().dueMs();
+            tasks.remove().work().run();
+        }
+        nowMs = ms;
+    }
+
+    @Test
+    void batchesLeaveTogetherWhenTheOldestHasLingered() {
+        startAt(0, "a");
+        startAt(4, "b");
+        startAt(6, "c");
+        runUntil(100);
+
+        assertThat(departed).containsExactly("a at 5", "b at 5", "c at 11");
+    }
+
+    @Test
+    void aBatchThatLeftFullDoesNotShortenTheLingeringOfOthers() {
+        startAt(0, "a").sinceNanos = OptionalLong.empty();
+        startAt(4, "b");
+        runUntil(100);
+
+        assertThat(departed).containsExactly("b at 9");
+    }
+
+    private void departTwice() {
+        startAt(0, "a");
+        startAt(10, "b");
+        runUntil(20);
+        departed.clear();
+    }
+
+    @Test
+    void batchesKeepGrowingUntilOneOfTheLastTwoDeparturesIsAnswered() {
+        departTwice();
+        startAt(20, "c");
+        startAt(21, "d");
+        runUntil(60);
+        departures.answered(MILLISECONDS.toNanos(5));
+        runUntil(1_000);
+
+        assertThat(departed).containsExactly("c at 60", "d at 60");
+    }
+
+    @Test
+    void partitionsThatHangDelayOthersOnlyForAWhile() {
+        departTwice();
+        startAt(20, "c");
+        startAt(21, "d");
+        runUntil(600);
+        departures.answered(MILLISECONDS.toNanos(520));
+        startAt(600, "e");
+        startAt(600, "f");
+        runUntil(1_000);
+
+        assertThat(departed).containsExactly("c at 520", "d at 520", "e at 605", "f at 605");
+    }
+
+    @Test
+    void aSinglePartitionWaitsOnlyForItsLingerTime() {
+        departTwice();
+        startAt(20, "c");
+        runUntil(1_000);
+
+        assertThat(departed).containsExactly("c at 25");
+    }
+}
