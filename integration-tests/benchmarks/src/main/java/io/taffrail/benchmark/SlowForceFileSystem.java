@@ -15,10 +15,10 @@ import java.util.concurrent.locks.LockSupport;
  * File system on which each fsync takes longer by a fixed time, as on a disk without a write cache
  * that survives a power failure.
  */
-final class SlowForceFileSystem extends ForwardingFileSystem {
+public final class SlowForceFileSystem extends ForwardingFileSystem {
     private final long delayNanos;
 
-    SlowForceFileSystem(FileSystem disk, Duration delay) {
+    public SlowForceFileSystem(FileSystem disk, Duration delay) {
         super(disk);
         this.delayNanos = delay.toNanos();
     }

@@ -25,15 +25,23 @@ import java.util.stream.Stream;
 final class Bench implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
+    /**
+     * The JIT compilers of all processes share the cores, and need about this long for each node.
+     */
+    private static final Duration WARM_UP = Duration.ofSeconds(50);
+
     private final Product product;
+    private final boolean slowDisk;
     private final List<NodeAddresses> addresses;
     private final List<Process> nodes = new ArrayList<>();
     private Client client; // null before the start
     private Path folder; // null before the start
     private double startMs;
+    private long readyNanos;
     private int names;
 
-    Bench(Product product, int nodeCount) {
+    Bench(Product product, Workload.Suite suite) {
+        this.slowDisk = suite.slowDisk;
         this.product = product;
         this.addresses =
                 Stream.generate(
@@ -42,7 +50,7 @@ final class Bench implements AutoCloseable {
                                                 FreePorts.next(),
                                                 FreePorts.next(),
                                                 FreePorts.next()))
-                        .limit(nodeCount)
+                        .limit(suite.nodes)
                         .toList();
     }
 
@@ -53,7 +61,7 @@ final class Bench implements AutoCloseable {
         for (int id = 0; id < addresses.size(); id++) {
             Path home = Files.createDirectories(folder.resolve("node-" + id));
             commands.add(
-                    product.node(id, addresses, home)
+                    product.node(id, addresses, home, slowDisk)
                             .redirectErrorStream(true)
                             .redirectOutput(home.resolve("server.log").toFile()));
         }
@@ -65,7 +73,8 @@ final class Bench implements AutoCloseable {
         await("the nodes listen", () -> addresses.stream().allMatch(node -> listens(node.api())));
         client = product.connect(bootstrap());
         await("the nodes accept a topic", this::storesARecord);
-        startMs = (System.nanoTime() - startNanos) / 1e6;
+        readyNanos = System.nanoTime();
+        startMs = (readyNanos - startNanos) / 1e6;
     }
 
     private boolean listens(HostPort address) {
@@ -115,6 +124,13 @@ final class Bench implements AutoCloseable {
 
     double startMs() {
         return startMs;
+    }
+
+    /** Repeats work until the cluster has had its {@link #WARM_UP}, and at least once. */
+    void warmUp(Callable<?> work) throws Exception {
+        do {
+            work.call();
+        } while (System.nanoTime() - readyNanos < WARM_UP.toNanos() * nodes.size());
     }
 
     /** Returns a new name for a topic or a group. */

@@ -45,8 +45,14 @@ public final class Compare implements Callable<Integer> {
     @Option(
             names = "--at-least",
             paramLabel = "RATIO",
-            description = "Fail if a throughput is below this multiple of Kafka's.")
+            description = "Fail if a throughput is below this multiple of the peer's.")
     private double atLeast;
+
+    @Option(
+            names = "--build",
+            paramLabel = "LAUNCHER",
+            description = "Compare with the nodes that this bin/taffrail starts, instead of Kafka.")
+    private Path build;
 
     public static void main(String[] args) {
         Jvm.prepare();
@@ -62,22 +68,31 @@ public final class Compare implements Callable<Integer> {
             System.err.println("--pairs must be at least 1, and --directory an existing folder");
             return CommandLine.ExitCode.USAGE;
         }
+        if (build != null && !Files.isExecutable(build)) {
+            System.err.println("--build must be the bin/taffrail of another build: " + build);
+            return CommandLine.ExitCode.USAGE;
+        }
+        Product peer = build == null ? Product.KAFKA : Product.OTHER_BUILD;
+        if (build != null) {
+            System.setProperty(Product.OTHER_LAUNCHER, build.toAbsolutePath().toString());
+        }
         Files.createDirectories(output);
         Results results = new Results();
         for (int pair = 1; pair <= pairs; pair++) {
             for (List<Workload> workloads : bySuite()) {
-                for (Product product : Product.values()) {
+                for (Product product : List.of(Product.TAFFRAIL, peer)) {
                     System.err.printf(
                             "pair %d of %d: %s, suite %s%n",
                             pair, pairs, product, workloads.get(0).suite);
                     SuiteRun.run(product, workloads, directory, results);
                 }
             }
-            write(new Report(setup(pair), results.rows())); // so that an interruption loses little
+            // After each pair, so that an interruption loses little.
+            write(new Report(peer, setup(peer, pair), results.rows(peer)));
         }
         System.out.print(Files.readString(output.resolve("results.md")));
         List<Workload> slow =
-                results.rows().stream()
+                results.rows(peer).stream()
                         .filter(
                                 row ->
                                         row.figure() == Figure.MB_PER_S
@@ -87,7 +102,8 @@ public final class Compare implements Callable<Integer> {
         slow.forEach(
                 workload ->
                         System.err.printf(
-                                "%s is below %s times Kafka's throughput%n", workload, atLeast));
+                                "%s is below %s times the throughput of %s%n",
+                                workload, atLeast, peer.title));
         return slow.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
     }
 
@@ -100,7 +116,7 @@ public final class Compare implements Callable<Integer> {
                 .values();
     }
 
-    private List<String> setup(int done) throws IOException {
+    private List<String> setup(Product peer, int done) throws IOException {
         return List.of(
                 "%d cores (%s), %s %s, %s, Java %s; medians of %d pairs"
                         .formatted(
@@ -112,7 +128,7 @@ public final class Compare implements Callable<Integer> {
                                 Runtime.version(),
                                 done),
                 Product.TAFFRAIL.settings(),
-                Product.KAFKA.settings(),
+                peer.settings(),
                 "Both: acks=all, idempotent; 1000-byte records, 256 KB batches and 5 ms linger unless a workload says otherwise; 16 KB batches with 1,000 partitions; 16 KB and no linger at the tail; 128 KB batches with keys");
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.compare;
 
+import com.sun.management.OperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -17,9 +19,9 @@ final class Keyed {
     /** Long enough for the buffers to fill, because the end of a round empties them. */
     private static final Duration ROUND = Duration.ofSeconds(3);
 
-    /** The JIT compilers of all processes share the cores, and need about this long. */
-    private static final int WARM_UP_SECONDS = 30;
+    private static final Duration SUSTAINED = Duration.ofMinutes(1);
 
+    private static final int SETTLING_SECONDS = 10;
     private static final int STEADY_SECONDS = 15;
 
     /** Records that are sent between two looks at the clock. */
@@ -39,14 +41,32 @@ final class Keyed {
     }
 
     Map<Figure, Double> topRate() throws Exception {
-        return besideReader(() -> Rounds.steady(Figure.MB_PER_S, this::atTopRate));
+        return besideReader(
+                () -> {
+                    bench.warmUp(() -> atTopRate(ROUND));
+                    return Rounds.steady(Figure.MB_PER_S, () -> atTopRate(ROUND));
+                });
+    }
+
+    /** Measures the top rate after the nodes have written as much as the machine has memory. */
+    Map<Figure, Double> sustained() throws Exception {
+        long memoryBytes =
+                ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class)
+                        .getTotalMemorySize();
+        return besideReader(
+                () -> {
+                    while (sent * load.recordBytes() * bench.nodeCount() < memoryBytes) {
+                        atTopRate(ROUND);
+                    }
+                    return atTopRate(SUSTAINED);
+                });
     }
 
     /** Measures at a fixed rate. Times count from when a record was due. */
     Map<Figure, Double> steady(int recordsPerSecond) throws Exception {
         return besideReader(
                 () -> {
-                    atRate(recordsPerSecond, WARM_UP_SECONDS);
+                    bench.warmUp(() -> atRate(recordsPerSecond, SETTLING_SECONDS));
                     return atRate(recordsPerSecond, STEADY_SECONDS);
                 });
     }
@@ -85,12 +105,12 @@ final class Keyed {
         Bench.await("all records are read", () -> read.get() >= sent);
     }
 
-    private Map<Figure, Double> atTopRate() throws Exception {
+    private Map<Figure, Double> atTopRate(Duration time) throws Exception {
         byte[] value = new byte[load.recordBytes()];
         long first = sent;
         Usage before = bench.usage();
         long nowNanos = System.nanoTime();
-        long endNanos = nowNanos + ROUND.toNanos();
+        long endNanos = nowNanos + time.toNanos();
         while (nowNanos < endNanos) {
             for (int i = 0; i < BURST; i++) {
                 writer.send(

@@ -16,23 +16,16 @@ import java.util.stream.IntStream;
 
 /** Compared log service, with everything in which it runs otherwise than by default. */
 enum Product {
-    TAFFRAIL {
+    TAFFRAIL("Taffrail") {
         @Override
         Client connect(String bootstrap) {
             return new TaffrailDriver(bootstrap);
         }
 
         @Override
-        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder) {
-            List<String> settings = new ArrayList<>(all.get(id).settings());
-            settings.add("node.id=" + id);
-            settings.add("data.dir=" + folder.resolve("data"));
-            settings.add("controllers=" + list(all, each -> all.get(each).controllerEntry(each)));
-            List<String> command = new ArrayList<>(List.of(System.getProperty(LAUNCHER), "server"));
-            settings.forEach(setting -> command.addAll(List.of("--set", setting)));
-            ProcessBuilder node = new ProcessBuilder(command);
-            node.environment().merge("TAFFRAIL_JAVA_OPTS", HEAP, (own, heap) -> heap + " " + own);
-            return node;
+        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder, boolean slowDisk) {
+            List<String> settings = taffrailSettings(id, all, folder);
+            return slowDisk ? SlowDiskNode.command(HEAP, settings) : launched(LAUNCHER, settings);
         }
 
         @Override
@@ -44,14 +37,32 @@ enum Product {
         }
     },
 
-    KAFKA {
+    /** Nodes of another build, with the client of this one. */
+    OTHER_BUILD("other build") {
+        @Override
+        Client connect(String bootstrap) {
+            return new TaffrailDriver(bootstrap);
+        }
+
+        @Override
+        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder, boolean slowDisk) {
+            return launched(OTHER_LAUNCHER, taffrailSettings(id, all, folder));
+        }
+
+        @Override
+        String settings() {
+            return "Other build: %s, with this build's client and no delay of fsync"
+                    .formatted(System.getProperty(OTHER_LAUNCHER));
+        }
+    },
+    KAFKA("Kafka") {
         @Override
         Client connect(String bootstrap) {
             return new KafkaDriver(bootstrap);
         }
 
         @Override
-        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder)
+        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder, boolean slowDisk)
                 throws IOException, InterruptedException {
             List<String> settings = new ArrayList<>(KAFKA_SETTINGS);
             settings.add("node.id=" + id);
@@ -98,6 +109,9 @@ enum Product {
     /** System property with the path of {@code bin/taffrail}. */
     static final String LAUNCHER = "compare.launcher";
 
+    /** System property with the path of another build's {@code bin/taffrail}. */
+    static final String OTHER_LAUNCHER = "compare.other";
+
     /** System property with the folder of Kafka's jars. */
     static final String KAFKA_JARS = "compare.kafka";
 
@@ -127,13 +141,35 @@ enum Product {
                     "socket.receive.buffer.bytes=-1",
                     "replica.socket.receive.buffer.bytes=-1");
 
+    final String title;
+
+    Product(String title) {
+        this.title = title;
+    }
+
     abstract Client connect(String bootstrap);
 
     /** Prepares the folder of a node, and returns its command. */
-    abstract ProcessBuilder node(int id, List<NodeAddresses> all, Path folder)
+    abstract ProcessBuilder node(int id, List<NodeAddresses> all, Path folder, boolean slowDisk)
             throws IOException, InterruptedException;
 
     abstract String settings();
+
+    private static List<String> taffrailSettings(int id, List<NodeAddresses> all, Path folder) {
+        List<String> settings = new ArrayList<>(all.get(id).settings());
+        settings.add("node.id=" + id);
+        settings.add("data.dir=" + folder.resolve("data"));
+        settings.add("controllers=" + list(all, each -> all.get(each).controllerEntry(each)));
+        return settings;
+    }
+
+    private static ProcessBuilder launched(String property, List<String> settings) {
+        List<String> command = new ArrayList<>(List.of(System.getProperty(property), "server"));
+        settings.forEach(setting -> command.addAll(List.of("--set", setting)));
+        ProcessBuilder node = new ProcessBuilder(command);
+        node.environment().merge("TAFFRAIL_JAVA_OPTS", HEAP, (own, heap) -> heap + " " + own);
+        return node;
+    }
 
     private static String list(List<NodeAddresses> all, IntFunction<String> entry) {
         return IntStream.range(0, all.size()).mapToObj(entry).collect(Collectors.joining(","));

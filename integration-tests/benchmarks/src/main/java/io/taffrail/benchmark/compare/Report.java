@@ -8,24 +8,27 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Results as a table, as JSON and as a chart.
  *
  * @param setup machine, versions and settings, a line for each
  */
-record Report(List<String> setup, List<Row> rows) {
+record Report(Product peer, List<String> setup, List<Row> rows) {
     private static final int ROW_HEIGHT = 30;
     private static final int LEFT = 260;
     private static final int WIDEST_BAR = 440;
     private static final String TAFFRAIL_COLOUR = "#0b6e99";
-    private static final String KAFKA_COLOUR = "#8c8c8c";
+    private static final String PEER_COLOUR = "#8c8c8c";
 
     String table() {
         StringBuilder table = new StringBuilder();
         setup.forEach(line -> table.append("- ").append(line).append('\n'));
         table.append(
-                "\n| workload | figure | Taffrail | Kafka | ratio | least to most |\n| --- | --- | --: | --: | --: | --- |\n");
+                "\n| workload | figure | Taffrail | "
+                        + peer.title
+                        + " | ratio | least to most |\n| --- | --- | --: | --: | --: | --- |\n");
         for (Row row : rows) {
             table.append(
                     "| %s | %s | %s | %s | %s | %s to %s |%n"
@@ -33,7 +36,7 @@ record Report(List<String> setup, List<Row> rows) {
                                     row.workload().title,
                                     row.figure().unit,
                                     number(row.taffrail().median()),
-                                    number(row.kafka().median()),
+                                    number(row.peer().median()),
                                     number(row.ratio().median()),
                                     number(row.ratio().least()),
                                     number(row.ratio().most())));
@@ -56,7 +59,7 @@ record Report(List<String> setup, List<Row> rows) {
                     .put("figure", row.figure().name())
                     .put("unit", row.figure().unit)
                     .putPOJO("taffrail", row.taffrail().values())
-                    .putPOJO("kafka", row.kafka().values())
+                    .putPOJO(peer.name().toLowerCase(Locale.ROOT), row.peer().values())
                     .putPOJO("ratios", row.ratio().values());
         }
         return new ObjectMapper().writerWithDefaultPrettyPrinter().writeValueAsString(root);
@@ -73,7 +76,7 @@ record Report(List<String> setup, List<Row> rows) {
                         .toList();
         double most =
                 shown.stream()
-                        .mapToDouble(row -> Math.max(row.taffrail().median(), row.kafka().median()))
+                        .mapToDouble(row -> Math.max(row.taffrail().median(), row.peer().median()))
                         .max()
                         .orElse(1);
         StringBuilder svg =
@@ -81,20 +84,23 @@ record Report(List<String> setup, List<Row> rows) {
                         """
             <svg xmlns="http://www.w3.org/2000/svg" width="760" height="%s" font-family="sans-serif" font-size="12">
             <rect width="100%%" height="100%%" fill="white"/>
-            <text x="%s" y="20" font-weight="bold">MB/s of <tspan fill="%s">Taffrail</tspan> and of <tspan fill="%s">Kafka, always without fsync</tspan></text>
+            <text x="%s" y="20" font-weight="bold">MB/s of <tspan fill="%s">Taffrail</tspan> and of <tspan fill="%s">%s</tspan></text>
             """
                                 .formatted(
                                         (shown.size() + 1) * ROW_HEIGHT + 10,
                                         LEFT,
                                         TAFFRAIL_COLOUR,
-                                        KAFKA_COLOUR));
+                                        PEER_COLOUR,
+                                        peer == Product.KAFKA
+                                                ? "Kafka, always without fsync"
+                                                : peer.title));
         int top = ROW_HEIGHT + 4;
         for (Row row : shown) {
             svg.append(
                     "<text x='%s' y='%s' text-anchor='end'>%s</text>%n"
                             .formatted(LEFT - 8, top + 16, row.workload().title));
             svg.append(bar(top, row.taffrail().median(), most, TAFFRAIL_COLOUR));
-            svg.append(bar(top + 12, row.kafka().median(), most, KAFKA_COLOUR));
+            svg.append(bar(top + 12, row.peer().median(), most, PEER_COLOUR));
             top += ROW_HEIGHT;
         }
         return svg.append("</svg>\n").toString();

@@ -12,9 +12,9 @@ final class Results {
     private record Key(Product product, Workload workload, Figure figure) {}
 
     /** One figure of both products, with a value for each pair of runs. */
-    record Row(Workload workload, Figure figure, Samples taffrail, Samples kafka) {
+    record Row(Workload workload, Figure figure, Samples taffrail, Samples peer) {
         Samples ratio() {
-            return taffrail.ratioTo(kafka);
+            return taffrail.ratioTo(peer);
         }
     }
 
@@ -26,15 +26,14 @@ final class Results {
     }
 
     /** Returns all figures. Both products must have had the same number of runs. */
-    List<Row> rows() {
+    List<Row> rows(Product peer) {
         List<Row> rows = new ArrayList<>();
         for (Workload workload : Workload.values()) {
             for (Figure figure : Figure.values()) {
                 List<Double> taffrail = values.get(new Key(Product.TAFFRAIL, workload, figure));
-                List<Double> kafka =
-                        values.get(new Key(Product.KAFKA, workload.runBy(Product.KAFKA), figure));
+                List<Double> other = values.get(new Key(peer, workload.runBy(peer), figure));
                 if (taffrail != null) {
-                    rows.add(new Row(workload, figure, new Samples(taffrail), new Samples(kafka)));
+                    rows.add(new Row(workload, figure, new Samples(taffrail), new Samples(other)));
                 }
             }
         }

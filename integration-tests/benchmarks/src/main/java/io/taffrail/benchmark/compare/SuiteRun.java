@@ -20,7 +20,7 @@ public final class SuiteRun {
     public static void main(String[] args) throws Exception {
         Jvm.prepare();
         List<Workload> workloads = Stream.of(args).skip(2).map(Workload::valueOf).toList();
-        try (Bench bench = new Bench(Product.valueOf(args[0]), workloads.get(0).suite.nodes)) {
+        try (Bench bench = new Bench(Product.valueOf(args[0]), workloads.get(0).suite)) {
             bench.start(Path.of(args[1]));
             for (Workload workload : workloads) {
                 workload.run(bench)

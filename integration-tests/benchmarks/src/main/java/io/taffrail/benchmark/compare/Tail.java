@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.compare;
 
+import com.google.common.collect.Iterators;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Workloads with a steady producer, and a reader at the end of the log. Times count from when a
@@ -14,6 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class Tail {
     private static final int WARM_UP_RECORDS = 10_000;
+    private static final int WARM_UP_PASSES = 3;
 
     private final Bench bench;
     private final Latencies acknowledged = new Latencies();
@@ -35,37 +38,34 @@ final class Tail {
                             reader.poll((value, partition) -> receive(value));
                         }
                     });
-            oneSecond(writer, WARM_UP_RECORDS);
+            bench.warmUp(() -> oneSecond(writer, WARM_UP_RECORDS));
             return Rounds.steady(Figure.END_TO_END_P50, () -> oneSecond(writer, recordsPerSecond));
         } finally {
             bench.client().deleteTopic(topic);
         }
     }
 
-    /** Measures while another reader reads another topic from its start, again and again. */
+    /** Measures beside a {@link CatchUpReader}, which has warmed up. */
     Map<Figure, Double> besideCatchingUp(int recordsPerSecond) throws Exception {
-        Throughput bulk = new Throughput(bench, Load.BULK);
-        Throughput.Stored stored = bulk.store(1);
-        AtomicLong records = new AtomicLong();
-        Usage before = bench.usage();
-        Map<Figure, Double> figures;
-        try (Background threads = new Background()) {
-            threads.run(
-                    () -> {
-                        while (threads.goesOn()) {
-                            try (Client.Reader reader = bench.client().reader(stored.topic())) {
-                                bulk.readAll(reader, stored);
-                            }
-                            records.addAndGet(stored.records());
-                        }
-                    });
-            figures = measure(recordsPerSecond);
+        Throughput.Stored stored = new Throughput(bench, Load.BULK).store(1);
+        Process other =
+                Jvm.start(
+                        CatchUpReader.class,
+                        List.of(
+                                bench.product(),
+                                bench.bootstrap(),
+                                stored.topic(),
+                                stored.records() * Load.BULK.recordBytes()));
+        try {
+            Iterator<String> rates = other.inputReader().lines().iterator();
+            Iterators.advance(rates, WARM_UP_PASSES);
+            Map<Figure, Double> figures = measure(recordsPerSecond);
+            figures.put(Figure.MB_PER_S, Double.parseDouble(rates.next()));
+            return figures;
+        } finally {
+            other.destroyForcibly().onExit().join();
+            bench.client().deleteTopic(stored.topic());
         }
-        figures.put(
-                Figure.MB_PER_S,
-                bench.usage().minus(before).per(records.get(), Load.BULK).get(Figure.MB_PER_S));
-        bench.client().deleteTopic(stored.topic());
-        return figures;
     }
 
     private void receive(byte[] value) {

@@ -122,7 +122,7 @@ final class Throughput {
         return used.per(count * stored.records, load);
     }
 
-    void readAll(Client.Reader reader, Stored stored) {
+    private void readAll(Client.Reader reader, Stored stored) {
         long[] bytes = {0};
         while (bytes[0] < stored.records * load.recordBytes()) {
             reader.poll((value, partition) -> bytes[0] += value.length);

@@ -34,6 +34,13 @@ enum Workload {
     RF3_KEYED_100(Suite.KEYED_THREE, "RF 3, 100 partitions, top rate"),
     RF3_KEYED_100_STEADY(Suite.KEYED_THREE, "RF 3, 100 partitions at 5 MB/s"),
     RF3_KEYED_1000(Suite.KEYED_THREE, "RF 3, 1,000 partitions, top rate"),
+    SLOW_KEYED_100(Suite.SLOW, "slow fsync, 100 partitions, top rate"),
+    SLOW_KEYED_100_STEADY(Suite.SLOW, "slow fsync, 100 partitions at 5 MB/s"),
+    SLOW_KEYED_1000(Suite.SLOW, "slow fsync, 1,000 partitions, top rate"),
+    RF3_SLOW_KEYED_100(Suite.SLOW_THREE, "RF 3, slow fsync, 100 partitions, top rate"),
+    RF3_SLOW_KEYED_100_STEADY(Suite.SLOW_THREE, "RF 3, slow fsync, 100 partitions at 5 MB/s"),
+    RF3_SLOW_KEYED_1000(Suite.SLOW_THREE, "RF 3, slow fsync, 1,000 partitions, top rate"),
+    KEYED_100_SUSTAINED(Suite.SUSTAINED, "100 partitions, top rate beyond the page cache"),
     IDLE(Suite.REST, "idle"),
     IDLE_10000(Suite.REST, "idle, 10,000 partitions"),
     GROUP_COMMITS(Suite.GROUPS, "1,000 members in 100 groups commit"),
@@ -48,12 +55,23 @@ enum Workload {
         THREE(3),
         KEYED(1),
         KEYED_THREE(3),
+        SLOW(1, true),
+        SLOW_THREE(3, true),
+        SUSTAINED(1),
         REST(1),
         GROUPS(3);
 
         final int nodes;
 
+        /** Whether Taffrail runs as a {@link SlowDiskNode}. */
+        final boolean slowDisk;
+
         Suite(int nodes) {
+            this(nodes, false);
+        }
+
+        Suite(int nodes, boolean slowDisk) {
+            this.slowDisk = slowDisk;
             this.nodes = nodes;
         }
     }
@@ -93,10 +111,15 @@ enum Workload {
             case LATENCY, RF3_LATENCY -> new Tail(bench).measure(1_000);
             case PRODUCE_1000_PARTITIONS ->
                     new Throughput(bench, Load.SMALL_BATCHES.withPartitions(1_000)).produce();
-            case KEYED_100, RF3_KEYED_100 -> new Keyed(bench, Load.KEYED).topRate();
-            case KEYED_100_STEADY, RF3_KEYED_100_STEADY ->
+            case KEYED_100_SUSTAINED -> new Keyed(bench, Load.KEYED).sustained();
+            case KEYED_100, RF3_KEYED_100, SLOW_KEYED_100, RF3_SLOW_KEYED_100 ->
+                    new Keyed(bench, Load.KEYED).topRate();
+            case KEYED_100_STEADY,
+                    RF3_KEYED_100_STEADY,
+                    SLOW_KEYED_100_STEADY,
+                    RF3_SLOW_KEYED_100_STEADY ->
                     new Keyed(bench, Load.KEYED).steady(5_000);
-            case KEYED_1000, RF3_KEYED_1000 ->
+            case KEYED_1000, RF3_KEYED_1000, SLOW_KEYED_1000, RF3_SLOW_KEYED_1000 ->
                     new Keyed(bench, Load.KEYED.withPartitions(1_000)).topRate();
             case IDLE -> idle(bench, 1);
             case IDLE_10000 -> idle(bench, 1_000);
