@@ -53,18 +53,19 @@ final class PlantedBugsSimulationTest {
      */
     private static long knownSeed(PlantedBug bug) {
         return switch (bug) {
-            case STALE_ACKNOWLEDGEMENT -> 180;
+            case STALE_ACKNOWLEDGEMENT -> 26;
             case DUPLICATE_ANSWERED_EARLY -> 2;
             case TORN_TAIL_TAKEN_FOR_HARMLESS -> 13;
-            case TOMBSTONES_WAIT_FOR_NOBODY -> 6;
-            case LEADER_EPOCH_IGNORED -> 7;
-            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 10;
-            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 26;
-            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 2;
-            case NO_TRUNCATION -> 3;
-            case NO_FSYNC_AFTER_RECOVERY -> 12;
-            case COMMITTED_RECORDS_TRUNCATED -> 8;
-            case BROKER_EPOCH_IGNORED -> 133;
+            case TOMBSTONES_WAIT_FOR_NOBODY -> 4;
+            case LEADER_EPOCH_IGNORED -> 37;
+            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 2;
+            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 8;
+            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 3;
+            case NO_TRUNCATION -> 6;
+            case NO_FSYNC_AFTER_RECOVERY -> 2;
+            case COMMITTED_RECORDS_TRUNCATED -> 68;
+            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> 3;
+            case ACKNOWLEDGED_BEFORE_FSYNC -> 2;
             default -> 1;
         };
     }
