@@ -16,6 +16,8 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Collections;
+import java.util.List;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
 
 /** Ways in which a client occupies a node's memory. Each would take several hundred megabytes. */
@@ -69,11 +71,13 @@ public enum Abuse {
     STREAMS_AND_SLOTS {
         @Override
         public void commit(RudeConnection node) throws IOException {
+            List<byte[]> opens =
+                    IntStream.rangeClosed(1, 20)
+                            .mapToObj(slot -> open(slot, Anchor.ANCHOR_LATEST))
+                            .toList();
             for (int i = 0; i < 9_000; i++) {
                 node.call("Fetch");
-                for (int slot = 1; slot <= 20; slot++) {
-                    node.send(open(slot, Anchor.ANCHOR_LATEST), 0, false);
-                }
+                node.sendAll(opens);
             }
         }
     },

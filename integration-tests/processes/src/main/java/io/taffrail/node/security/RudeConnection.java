@@ -120,6 +120,14 @@ public final class RudeConnection implements AutoCloseable {
                         .array());
     }
 
+    /** Sends small messages of the last call together, because each TLS record costs both sides. */
+    public void sendAll(List<byte[]> messages) throws IOException {
+        ByteBuffer all =
+                ByteBuffer.allocate(messages.stream().mapToInt(each -> 5 + each.length).sum());
+        messages.forEach(message -> all.put((byte) 0).putInt(message.length).put(message));
+        frames(DATA, DATA, 0, all.array());
+    }
+
     public void halfClose() throws IOException {
         frame(DATA, END_STREAM, stream, new byte[0]);
     }

@@ -154,17 +154,21 @@ class CertificatesIT {
         connect(nodeUntil(Instant.now().plusSeconds(3600)), raft).close();
         Instant expiry = Instant.ofEpochSecond(Instant.now().getEpochSecond() + 4);
         SSLContext sessions = nodeUntil(expiry);
-        connect(sessions, raft).close();
+        // It stays open, because TLS forgets the session of a connection that ends with a reset.
+        try (RudeConnection first = connect(sessions, raft)) {
+            assertThat(first.certificate()).isNotNull();
+            Deadline.await(
+                    "the certificate has expired",
+                    () -> Instant.now().isAfter(expiry.plusMillis(1)));
 
-        Deadline.await(
-                "the certificate has expired", () -> Instant.now().isAfter(expiry.plusMillis(1)));
-
-        int logged = node.log().length();
-        assertThatThrownBy(() -> connect(sessions, raft).close()).isInstanceOf(IOException.class);
-        Deadline.await(
-                "the refusal is logged",
-                () -> node.log().substring(logged).contains("Raft handshake"));
-        assertThat(node.log().substring(logged)).contains("CN=node expired at");
+            int logged = node.log().length();
+            assertThatThrownBy(() -> connect(sessions, raft).close())
+                    .isInstanceOf(IOException.class);
+            Deadline.await(
+                    "the refusal is logged",
+                    () -> node.log().substring(logged).contains("Raft handshake"));
+            assertThat(node.log().substring(logged)).contains("CN=node expired at");
+        }
     }
 
     private static SSLContext nodeUntil(Instant expiry) throws Exception {
