@@ -314,6 +314,13 @@ final class GroupHistory {
         return stream.process.stream.filter(open -> open == stream).isPresent();
     }
 
+    /** Returns whether the coordinator has ended a stream, and its process will hear of that. */
+    private static boolean isEnding(GroupStream stream) {
+        return stream.toProcess.stream()
+                .flatMap(Optional::stream)
+                .anyMatch(Message.End.class::isInstance);
+    }
+
     private void disconnected(GroupProcess process, int backOffMs) {
         process.stream = Optional.empty();
         process.reconnectMs = nowMs + random.nextInt(backOffMs);
@@ -325,7 +332,7 @@ final class GroupHistory {
         if (message.isEmpty()) {
             stream.toCoordinator.add(new Event.Heard(stream.id, List.of(), false));
         } else if (message.get() instanceof Message.Changed changes) {
-            process.mayLose &= stream.stale || changes.joined().isEmpty();
+            process.mayLose &= stream.stale || changes.joined().isEmpty() || isEnding(stream);
             process.apply(changes).forEach(checks::assigned);
         } else {
             boolean refused =

@@ -47,6 +47,12 @@ class GroupHistoryTest {
         holds(LongStream.of(226));
     }
 
+    /** In this history, the late first message of a broken stream ends the member's next one. */
+    @Test
+    void aMemberWhoseStreamIsEndedAsItJoinsMayLoseItsPartitions() {
+        holds(LongStream.of(6798));
+    }
+
     @Test
     @Tag("soak")
     void theInvariantsHoldInAllHistories() {
