@@ -4,6 +4,7 @@ package io.taffrail.broker.testing;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.testsupport.ForwardingFileSystem;
+import io.taffrail.testsupport.ForwardingLogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -41,18 +42,17 @@ public final class CountingFiles extends ForwardingFileSystem {
         return new Counted(opened, reader);
     }
 
-    private final class Counted implements LogFile {
-        private final LogFile file;
+    private final class Counted extends ForwardingLogFile {
         private final int reader;
 
         Counted(LogFile file, int reader) {
-            this.file = file;
+            super(file);
             this.reader = reader;
         }
 
         @Override
         public int read(long position, ByteBuffer target) throws IOException {
-            int count = file.read(position, target);
+            int count = super.read(position, target);
             readBytes.addAndGet(count);
             return count;
         }
@@ -60,7 +60,7 @@ public final class CountingFiles extends ForwardingFileSystem {
         @Override
         public long transferTo(long position, long count, WritableByteChannel target)
                 throws IOException {
-            long sent = file.transferTo(position, count, target);
+            long sent = super.transferTo(position, count, target);
             if (!(target instanceof FileChannel)) {
                 (target instanceof SocketChannel ? sentBytes : readBytes).addAndGet(sent);
             }
@@ -68,29 +68,9 @@ public final class CountingFiles extends ForwardingFileSystem {
         }
 
         @Override
-        public void write(long position, ByteBuffer... sources) throws IOException {
-            file.write(position, sources);
-        }
-
-        @Override
-        public void force() throws IOException {
-            file.force();
-        }
-
-        @Override
-        public void truncate(long size) throws IOException {
-            file.truncate(size);
-        }
-
-        @Override
-        public long size() throws IOException {
-            return file.size();
-        }
-
-        @Override
         public void close() throws IOException {
             openForReading.addAndGet(-reader);
-            file.close();
+            super.close();
         }
     }
 }

@@ -4,6 +4,7 @@ package io.taffrail.broker.testing;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.testsupport.ForwardingFileSystem;
+import io.taffrail.testsupport.ForwardingLogFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
@@ -61,47 +62,36 @@ public final class HangingFiles extends ForwardingFileSystem {
 
     @Override
     public LogFile open(Path path, OpenMode mode) throws IOException {
-        LogFile file = super.open(path, mode);
-        return new LogFile() {
+        return new ForwardingLogFile(super.open(path, mode)) {
             @Override
             public void write(long position, ByteBuffer... sources) throws IOException {
                 before(Access.WRITE, path);
-                file.write(position, sources);
+                super.write(position, sources);
             }
 
             @Override
             public int read(long position, ByteBuffer target) throws IOException {
                 before(Access.READ, path);
-                return file.read(position, target);
+                return super.read(position, target);
             }
 
             @Override
             public long transferTo(long position, long count, WritableByteChannel target)
                     throws IOException {
                 before(Access.READ, path);
-                return file.transferTo(position, count, target);
+                return super.transferTo(position, count, target);
             }
 
             @Override
             public void force() throws IOException {
                 before(Access.WRITE, path);
-                file.force();
+                super.force();
             }
 
             @Override
             public void truncate(long size) throws IOException {
                 before(Access.WRITE, path);
-                file.truncate(size);
-            }
-
-            @Override
-            public long size() throws IOException {
-                return file.size();
-            }
-
-            @Override
-            public void close() throws IOException {
-                file.close();
+                super.truncate(size);
             }
         };
     }

@@ -4,9 +4,8 @@ package io.taffrail.benchmark;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.testsupport.ForwardingFileSystem;
+import io.taffrail.testsupport.ForwardingLogFile;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
@@ -45,48 +44,16 @@ public final class SlowForceFileSystem extends ForwardingFileSystem {
         delay();
     }
 
-    private final class SlowForceFile implements LogFile {
-        private final LogFile file;
+    private final class SlowForceFile extends ForwardingLogFile {
 
         SlowForceFile(LogFile file) {
-            this.file = file;
-        }
-
-        @Override
-        public void write(long position, ByteBuffer... sources) throws IOException {
-            file.write(position, sources);
-        }
-
-        @Override
-        public int read(long position, ByteBuffer target) throws IOException {
-            return file.read(position, target);
-        }
-
-        @Override
-        public long transferTo(long position, long count, WritableByteChannel target)
-                throws IOException {
-            return file.transferTo(position, count, target);
+            super(file);
         }
 
         @Override
         public void force() throws IOException {
-            file.force();
+            super.force();
             delay();
-        }
-
-        @Override
-        public void truncate(long size) throws IOException {
-            file.truncate(size);
-        }
-
-        @Override
-        public long size() throws IOException {
-            return file.size();
-        }
-
-        @Override
-        public void close() throws IOException {
-            file.close();
         }
     }
 }
