@@ -462,9 +462,9 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /**
-     * Forces the log if the journal may have copies of its entries, whatever the topic's {@code
-     * flush} is by now. Call this before {@link #abandon} in a process that goes on, because the
-     * journal keeps its contents while a log needs them (P25). Blocks.
+     * Forces the log if the journal may have copies of its entries, even if the topic has changed
+     * to {@code flush=os}. Call this before {@link #abandon} if the process keeps running, because
+     * the journal keeps its contents while a log needs them (P25). Blocks.
      */
     public void flushIfJournaled() throws IOException {
         if (claims.journalKey().isPresent()) {

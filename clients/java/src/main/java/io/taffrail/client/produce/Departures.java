@@ -58,7 +58,10 @@ final class Departures {
         }
     }
 
-    /** One partition alone is never held, because it has its own limit of batches in flight. */
+    /**
+     * Returns whether the batches must wait for an answer. A single partition does not wait,
+     * because {@link BatchPipeline} already limits its batches in flight.
+     */
     private boolean isHeld() {
         return unanswered.size() >= IN_FLIGHT && waiting.size() > 1;
     }

@@ -63,7 +63,7 @@ enum Workload {
 
         final int nodes;
 
-        /** Whether Taffrail runs as a {@link SlowDiskNode}. */
+        /** True if {@link SlowDiskNode} adds a delay to each fsync of Taffrail's logs. */
         final boolean slowDisk;
 
         Suite(int nodes) {
