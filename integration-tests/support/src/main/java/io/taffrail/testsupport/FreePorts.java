@@ -13,29 +13,49 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Source of free ports for servers whose port must be known before they start, or must stay the
  * same after a restart. The ports are below the range that systems use for outgoing connections, so
- * that no such connection takes one in the meantime.
+ * that no such connection takes one in the meantime. Each JVM has its own block of ports, because a
+ * build runs several at once.
  */
 public final class FreePorts {
     private static final int FIRST = 12_000;
-    private static final int LAST = 32_000;
+    private static final int BLOCKS = 40;
+    private static final int BLOCK_PORTS = 500;
     private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
-    private static final AtomicInteger NEXT =
-            new AtomicInteger(ThreadLocalRandom.current().nextInt(FIRST, LAST));
+
+    /**
+     * Socket on the first port of this JVM's block. It tells other JVMs that the block is taken.
+     */
+    private static final ServerSocket CLAIM = claimBlock();
+
+    private static final AtomicInteger ISSUED = new AtomicInteger();
 
     private FreePorts() {}
 
+    private static ServerSocket claimBlock() {
+        int start = ThreadLocalRandom.current().nextInt(BLOCKS);
+        for (int i = 0; i < BLOCKS; i++) {
+            try {
+                int port = FIRST + (start + i) % BLOCKS * BLOCK_PORTS;
+                return new ServerSocket(port, 1, InetAddress.getLoopbackAddress());
+            } catch (IOException e) {
+                // Another JVM has this block.
+            }
+        }
+        throw new IllegalStateException("all " + BLOCKS + " blocks of ports are taken");
+    }
+
     /**
      * Returns an address on this machine on which no server listens. Returns each port only once,
-     * until all ports were used.
+     * until all ports of the block were used.
      */
     public static HostPort next() {
-        for (int i = FIRST; i < LAST; i++) {
-            int port = NEXT.getAndUpdate(each -> each + 1 < LAST ? each + 1 : FIRST);
+        for (int i = 1; i < BLOCK_PORTS; i++) {
+            int port = CLAIM.getLocalPort() + 1 + ISSUED.getAndIncrement() % (BLOCK_PORTS - 1);
             if (isFree(port)) {
                 return new HostPort("127.0.0.1", port);
             }
         }
-        throw new IllegalStateException("no port is free from " + FIRST + " to " + LAST);
+        throw new IllegalStateException("no port is free above " + CLAIM.getLocalPort());
     }
 
     /**
