@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import com.sun.net.httpserver.HttpServer;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.netty.NettyServerBuilder;
@@ -41,6 +40,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -156,22 +157,42 @@ class AdminTest {
     /** The server may be a node's metrics port, which is next to its API port. */
     @Test
     void saysSoIfAServerDoesNotSpeakGrpc() throws IOException {
-        HttpServer metrics =
-                HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        metrics.start();
-        String address = "127.0.0.1:" + metrics.getAddress().getPort();
-        ClientSettings settings =
-                ClientSettings.of(address).withConnectTimeout(Duration.ofMillis(100));
-        try (TaffrailClient lost = TaffrailClient.connect(settings)) {
+        assertCallsFail("HTTP/1.1 400 Bad Request\r\n\r\n", " does not speak gRPC");
+    }
+
+    @Test
+    void saysSoIfAServerClosesConnectionsWithoutAnAnswer() throws IOException {
+        assertCallsFail("", " closed the connection: its node stopped or requires TLS");
+    }
+
+    private static void assertCallsFail(String serversAnswer, String message) throws IOException {
+        try (ServerSocket foreign = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                TaffrailClient lost =
+                        TaffrailClient.connect(
+                                ClientSettings.of("127.0.0.1:" + foreign.getLocalPort())
+                                        .withConnectTimeout(Duration.ofMillis(100)))) {
+            new Thread(() -> answerAll(foreign, serversAnswer)).start();
+            String expected = "127.0.0.1:" + foreign.getLocalPort() + message;
             assertThatThrownBy(() -> TaffrailClient.await(lost.admin().listTopics()))
-                    .hasMessageContaining(address + " does not speak gRPC");
+                    .hasMessageContaining(expected);
             assertThatThrownBy(
                             () ->
                                     TaffrailClient.await(
                                             lost.admin().createTopic(NewTopic.named("t"))))
-                    .hasMessageContaining(address + " does not speak gRPC");
-        } finally {
-            metrics.stop(0);
+                    .hasMessageContaining(expected);
+        }
+    }
+
+    private static void answerAll(ServerSocket server, String answer) {
+        while (!server.isClosed()) {
+            try (Socket socket = server.accept()) {
+                socket.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
+                socket.shutdownOutput();
+                // Closing with unread bytes would reset the connection, and could drop the answer.
+                socket.getInputStream().readAllBytes();
+            } catch (IOException e) {
+                // The client has left, or the test is over.
+            }
         }
     }
 

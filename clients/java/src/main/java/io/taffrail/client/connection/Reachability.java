@@ -65,17 +65,26 @@ final class Reachability {
     TaffrailException unreachable(Failure failure) {
         String addresses =
                 bootstrap.stream().map(HostPort::toString).collect(Collectors.joining(", "));
-        boolean isRefused = failure.message().contains("Connection refused");
-        String why =
-                isRefused
-                        ? "connection refused; is a server running? 'taffrail server' starts one"
-                        : failure.message();
         return new TaffrailException(
-                "cannot reach any of " + addresses + ": " + why,
+                "cannot reach any of " + addresses + ": " + why(failure),
                 failure.reason().orElse(null),
                 failure.code().name(),
                 failure.answer().map(LogFailure::metadata).orElse(Map.of()),
                 true,
                 null);
+    }
+
+    private static String why(Failure failure) {
+        if (failure.message().contains("Connection refused")) {
+            return "connection refused; is a server running? 'taffrail server' starts one";
+        }
+        // A server of another protocol may reset the connection before its answer is read.
+        if (failure.message().contains("Network closed")
+                || failure.message().contains("Connection reset")
+                || failure.message().contains("Broken pipe")) {
+            return failure.address()
+                    + " closed the connection: its node stopped or requires TLS, or it does not speak gRPC";
+        }
+        return failure.message();
     }
 }
