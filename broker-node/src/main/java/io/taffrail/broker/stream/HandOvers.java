@@ -5,8 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Wake-ups of other threads that one thread collects during a piece of work, and does at its end. A
@@ -14,7 +12,6 @@ import org.slf4j.LoggerFactory;
  * them would cost a wake-up, a message and a write to a socket. Thread-safe.
  */
 public final class HandOvers {
-    private static final Logger LOG = LoggerFactory.getLogger(HandOvers.class);
     private static final ThreadLocal<HandOvers> CURRENT = new ThreadLocal<>();
 
     private List<Runnable> collected = new ArrayList<>(); // guarded by this
@@ -67,8 +64,11 @@ public final class HandOvers {
                 handOver.run();
             } catch (RejectedExecutionException e) {
                 // The node stops, and the calls that wait for this task end with it.
-            } catch (RuntimeException | Error e) { // for example, no thread could be started
-                LOG.error("cannot start a task", e);
+            } catch (RuntimeException | Error e) {
+                // For example, no thread could be started. The owner of the task believes that it
+                // runs, so this ends the node, like a task that fails.
+                Thread thread = Thread.currentThread();
+                thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
             }
         }
     }

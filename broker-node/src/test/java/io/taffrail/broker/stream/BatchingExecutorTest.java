@@ -9,6 +9,7 @@ import io.taffrail.testsupport.SimulatedClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -52,6 +53,22 @@ class BatchingExecutorTest {
         task("c").run();
 
         assertThat(events).containsExactly("a", "b", "after a", "after b", "c", "after c");
+    }
+
+    @Test
+    void aTaskThatCannotBeStartedIsReportedAsOneThatFailed() throws InterruptedException {
+        Executor full =
+                HandOvers.around(
+                        task -> {
+                            throw new OutOfMemoryError("unable to create native thread");
+                        });
+        Thread caller = new Thread(() -> HandOvers.together(() -> full.execute(task("a"))));
+        caller.setUncaughtExceptionHandler((thread, thrown) -> events.add(thrown.getMessage()));
+
+        caller.start();
+        caller.join();
+
+        assertThat(events).containsExactly("unable to create native thread");
     }
 
     @Test
