@@ -109,7 +109,8 @@ public final class LogSlice implements LogReadResult, AutoCloseable {
         long count =
                 segment.file()
                         .transferTo(position + from, Math.min(maxBytes, bytes - from), target);
-        requireWhole(true);
+        // Zero bytes mean a full target, or a file that another program has shortened.
+        requireWhole(count > 0 || segment.file().size() >= position + bytes);
         return count;
     }
 

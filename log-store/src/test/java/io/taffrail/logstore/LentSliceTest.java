@@ -3,13 +3,17 @@ package io.taffrail.logstore;
 
 import static io.taffrail.logstore.TestLogs.batch;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -48,6 +52,24 @@ class LentSliceTest {
             assertThat(log.damage()).isEmpty();
             assertThat(log.logEndOffset()).isEqualTo(2);
             assertThat(log.epochOf(1)).hasValue(1);
+        }
+    }
+
+    @Test
+    void aFileThatAnotherProgramShortenedIsNotTakenForAFullSocket(@TempDir Path folder)
+            throws IOException {
+        try (PartitionLog log = TestLogs.open(folder.resolve("log"), LogConfig.DEFAULT)) {
+            log.appendAsLeader(batch("lost"), 0);
+            try (LogSlice slice = (LogSlice) log.read(0, 1, Integer.MAX_VALUE)) {
+                Files.write(slice.segment().path(), new byte[0]);
+
+                assertThatThrownBy(
+                                () ->
+                                        slice.transferTo(
+                                                0,
+                                                Channels.newChannel(new ByteArrayOutputStream())))
+                        .isInstanceOf(LogSlice.SliceRevokedException.class);
+            }
         }
     }
 }

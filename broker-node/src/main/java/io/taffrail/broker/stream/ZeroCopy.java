@@ -4,7 +4,6 @@ package io.taffrail.broker.stream;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.taffrail.logstore.LogSlice;
-import java.io.EOFException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -69,11 +68,7 @@ public final class ZeroCopy {
     public ByteBuf take(LogSlice slice, int bytes) throws IOException {
         // This brings the pages into the cache without a copy. The event loop must find them there.
         for (int at = 0; at < bytes; ) {
-            long count = slice.transferTo(at, bytes - at, NOWHERE.orElseThrow());
-            if (count == 0) {
-                throw new EOFException("the segment is shorter than its entries");
-            }
-            at += (int) count;
+            at += (int) slice.transferTo(at, bytes - at, NOWHERE.orElseThrow());
         }
         FileEntries entries = new FileEntries(pool, slice, bytes, readers);
         Future<?> loading =
