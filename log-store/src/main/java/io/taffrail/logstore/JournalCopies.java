@@ -126,7 +126,7 @@ final class JournalCopies implements Journal.Holder {
         }
         entries.limit(entries.capacity());
         for (ByteBuffer bytes : appended) {
-            entries.put(bytes);
+            entries.put(bytes.duplicate());
         }
         JournalRecord.Log log =
                 new JournalRecord.Log(partition.topicId(), partition.partition(), key);

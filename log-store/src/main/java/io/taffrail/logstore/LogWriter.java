@@ -15,8 +15,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 
 /**
  * Appends entries under the log's lock: assigns offsets, begins leader epochs, rolls segments,
@@ -30,14 +32,14 @@ final class LogWriter {
     private final Path directory;
     private final LogSegments segments;
     private final LeaderEpochs epochs;
-    private final OnWritten onWritten;
+    private final Optional<LogTail> tail;
+    private final Consumer<ByteBuffer[]> onWritten;
     private volatile ProducerStates producers; // expiry does not take the log's lock
 
-    /** Receiver of the bytes of each append, once they are in the active segment. */
-    interface OnWritten {
-        void accept(long formerEndOffset, ByteBuffer[] appended);
-    }
-
+    /**
+     * @param tail receives the appends of a leader; nobody reads the tail of a follower
+     * @param onWritten receives the bytes of each append, once they are in the active segment
+     */
     LogWriter(
             LogEnvironment environment,
             LogConfig config,
@@ -45,13 +47,15 @@ final class LogWriter {
             LogSegments segments,
             LeaderEpochs epochs,
             ProducerStates producers,
-            OnWritten onWritten) {
+            Optional<LogTail> tail,
+            Consumer<ByteBuffer[]> onWritten) {
         this.environment = environment;
         this.config = config;
         this.directory = directory;
         this.segments = segments;
         this.epochs = epochs;
         this.producers = producers;
+        this.tail = tail;
         this.onWritten = onWritten;
     }
 
@@ -84,7 +88,10 @@ final class LogWriter {
             requireRoom(append.bytes());
             beginEpoch(append.leaderEpoch(), segments.endOffset());
             rollIfDue(append.bytes(), append.endOffset());
-            write(append.buffers(), append.headers());
+            long formerEndOffset = segments.endOffset();
+            ByteBuffer[] entries = append.buffers();
+            write(entries, append.headers());
+            tail.ifPresent(kept -> kept.appended(formerEndOffset, segments.endOffset(), entries));
             return append.results();
         } catch (ResourceExhaustedException e) {
             LogError error =
@@ -179,7 +186,6 @@ final class LogWriter {
 
     private void write(ByteBuffer[] bytes, List<Segment.EntryHeader> headers) throws IOException {
         Segment active = segments.active();
-        long formerEndOffset = active.endOffset();
         ByteBuffer[] consumed = new ByteBuffer[bytes.length];
         Arrays.setAll(consumed, index -> bytes[index].duplicate());
         try {
@@ -191,7 +197,7 @@ final class LogWriter {
         for (Segment.EntryHeader header : headers) {
             producers.stored(header.buffer(), header.at());
         }
-        onWritten.accept(formerEndOffset, bytes);
+        onWritten.accept(bytes);
     }
 
     private void rollIfDue(long bytes, long endOffset) throws IOException {

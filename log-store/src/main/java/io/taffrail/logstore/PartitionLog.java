@@ -148,6 +148,7 @@ public final class PartitionLog implements AutoCloseable {
                         recovered.report().logEndOffset());
         this.segments = new LogSegments(context, recovered.segments());
         this.epochs = recovered.epochs();
+        this.tail = environment.tail().map(LogTail::new);
         this.writer =
                 new LogWriter(
                         environment,
@@ -156,8 +157,8 @@ public final class PartitionLog implements AutoCloseable {
                         segments,
                         epochs,
                         recovered.producers(),
-                        this::onWritten);
-        this.tail = environment.tail().map(LogTail::new);
+                        tail,
+                        this::copyToJournal);
         this.slices = new Slices(environment.clock());
         this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
@@ -393,8 +394,7 @@ public final class PartitionLog implements AutoCloseable {
         return changing(() -> writer.append(append, from, epochBefore));
     }
 
-    private void onWritten(long formerEndOffset, ByteBuffer[] appended) {
-        tail.ifPresent(kept -> kept.appended(formerEndOffset, logEndOffset(), appended));
+    private void copyToJournal(ByteBuffer[] appended) {
         OptionalLong key = claims.journalKey();
         if (key.isPresent() && config.flush() == FlushPolicy.COMMIT) {
             copies.orElseThrow().copy(segments.active(), appended, key.getAsLong());
@@ -601,9 +601,9 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /**
-     * Returns small appends from memory, if one began at {@code fromOffset} and is still there: as
-     * many as lie below {@code endOffset} and fit into {@code maxBytes}. Otherwise the caller must
-     * {@link #read}. Never waits for the disk.
+     * Returns small appends of a leader from memory, if one began at {@code fromOffset} and is
+     * still there: as many as lie below {@code endOffset} and fit into {@code maxBytes}. Otherwise
+     * the caller must {@link #read}. Never waits for the disk.
      */
     public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
         return fromOffset < logStartOffset() || !damage().isEmpty()
