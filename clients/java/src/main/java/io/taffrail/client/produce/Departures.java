@@ -23,7 +23,7 @@ final class Departures {
     private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
 
     /** Partition whose open batch waits. */
-    interface Passenger {
+    interface Partition {
         /** Returns when the open batch was started, or empty if it has left as a full one. */
         OptionalLong openSinceNanos();
 
@@ -33,7 +33,7 @@ final class Departures {
     private final long lingerNanos;
     private final LongSupplier nanoTime;
     private final BiConsumer<Duration, Runnable> later;
-    private final Set<Passenger> waiting = new LinkedHashSet<>();
+    private final Set<Partition> waiting = new LinkedHashSet<>();
     private final Deque<Long> unanswered = new ArrayDeque<>(); // times of departures
     private OptionalLong scheduledNanos = OptionalLong.empty();
 
@@ -44,7 +44,7 @@ final class Departures {
     }
 
     /** Lets an open batch leave with the next departure. */
-    void add(Passenger partition, long openSinceNanos) {
+    void add(Partition partition, long openSinceNanos) {
         waiting.add(partition);
         lookAt(dueNanos(openSinceNanos));
     }
@@ -105,8 +105,8 @@ final class Departures {
             unanswered.remove();
         }
         unanswered.add(now);
-        List<Passenger> leaving = List.copyOf(waiting);
+        List<Partition> leaving = List.copyOf(waiting);
         waiting.clear();
-        leaving.forEach(Passenger::depart);
+        leaving.forEach(Partition::depart);
     }
 }

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Depending on the broker's answer, it sends a batch again, to the same or another broker, splits
  * it, requests a new producer epoch, or fails the batch. Used only on the producer's thread.
  */
-final class PartitionWriter implements Departures.Passenger {
+final class PartitionWriter implements Departures.Partition {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionWriter.class);
 
     /**

@@ -26,7 +26,7 @@ class DeparturesTest {
                     (delay, work) ->
                             tasks.add(new Task(nowMs + Math.max(0, delay.toMillis()), work)));
 
-    private final class Batch implements Departures.Passenger {
+    private final class Batch implements Departures.Partition {
         private final String name;
         private OptionalLong sinceNanos = OptionalLong.of(MILLISECONDS.toNanos(nowMs));
 
