@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import java.util.Iterator;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -54,12 +55,25 @@ final class LogTail {
         appends.clear();
     }
 
+    /** Returns the appends from an offset on. Begins at the end, where most readers are. */
+    private Deque<Append> from(long offset) {
+        Deque<Append> found = new ArrayDeque<>(2);
+        for (Iterator<Append> older = appends.descendingIterator(); older.hasNext(); ) {
+            Append append = older.next();
+            if (append.baseOffset() < offset) {
+                break;
+            }
+            found.addFirst(append);
+        }
+        return found;
+    }
+
     /** Implements {@link PartitionLog#readRecent}. */
     synchronized Optional<RecentEntries> read(long fromOffset, long endOffset, int maxBytes) {
         List<Append> run = new ArrayList<>();
         long nextOffset = fromOffset;
         int bytes = 0;
-        for (Append append : appends) {
+        for (Append append : from(fromOffset)) {
             if (append.baseOffset() == nextOffset
                     && append.endOffset() <= endOffset
                     && bytes + append.bytes() <= maxBytes) {
