@@ -3,6 +3,7 @@ package io.taffrail.client.produce;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -13,13 +14,14 @@ import java.util.function.LongSupplier;
 
 /**
  * Times at which the batches for one broker leave that are not full. They leave together, when the
- * oldest has lingered long enough. While the broker has not answered the last two departures, they
- * keep growing: more tiny batches would only make it slower. Used only on the producer's thread.
+ * oldest has lingered long enough. While the broker has many of them to answer, the next ones keep
+ * growing: more tiny batches would only make it slower. Used only on the producer's thread.
  */
 final class Departures {
-    private static final int IN_FLIGHT = 2;
+    /** Unanswered batches from which others wait. With fewer, the network is the limit. */
+    private static final int IN_FLIGHT = 8;
 
-    /** Limit of that wait, because those departures may have had only partitions that hang. */
+    /** Limit of that wait, because those batches may all belong to partitions that hang. */
     private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
 
     /** Partition whose open batch waits. */
@@ -34,7 +36,8 @@ final class Departures {
     private final LongSupplier nanoTime;
     private final BiConsumer<Duration, Runnable> later;
     private final Set<Partition> waiting = new LinkedHashSet<>();
-    private final Deque<Long> unanswered = new ArrayDeque<>(); // times of departures
+    private final Deque<Long> unanswered =
+            new ArrayDeque<>(); // times at which the last batches left
     private OptionalLong scheduledNanos = OptionalLong.empty();
 
     Departures(Duration linger, LongSupplier nanoTime, BiConsumer<Duration, Runnable> later) {
@@ -49,7 +52,10 @@ final class Departures {
         lookAt(dueNanos(openSinceNanos));
     }
 
-    /** Called with the time at which an acknowledged batch was sent. */
+    /**
+     * Called with the time at which an acknowledged batch was sent. That counts for all batches up
+     * to its departure, so that a partition that hangs does not delay the others.
+     */
     void answered(long sentNanos) {
         boolean held = isHeld();
         unanswered.removeIf(departedNanos -> departedNanos - sentNanos <= 0);
@@ -101,12 +107,12 @@ final class Departures {
     }
 
     private void depart(long now) {
-        if (unanswered.size() == IN_FLIGHT) {
-            unanswered.remove();
-        }
-        unanswered.add(now);
         List<Partition> leaving = List.copyOf(waiting);
         waiting.clear();
+        unanswered.addAll(Collections.nCopies(leaving.size(), now));
+        while (unanswered.size() > IN_FLIGHT) {
+            unanswered.remove();
+        }
         leaving.forEach(Partition::depart);
     }
 }

@@ -79,16 +79,17 @@ class DeparturesTest {
         assertThat(departed).containsExactly("b at 9");
     }
 
-    private void departTwice() {
-        startAt(0, "a");
-        startAt(10, "b");
+    private void departWithEightBatches() {
+        for (int i = 0; i < 8; i++) {
+            startAt(i < 4 ? 0 : 10, "earlier");
+        }
         runUntil(20);
         departed.clear();
     }
 
     @Test
-    void batchesKeepGrowingUntilOneOfTheLastTwoDeparturesIsAnswered() {
-        departTwice();
+    void batchesKeepGrowingWhileEightAreUnanswered() {
+        departWithEightBatches();
         startAt(20, "c");
         startAt(21, "d");
         runUntil(60);
@@ -99,8 +100,19 @@ class DeparturesTest {
     }
 
     @Test
+    void aFewUnansweredBatchesDelayNoOthers() {
+        for (int ms = 0; ms <= 30; ms += 10) {
+            startAt(ms, "a");
+            startAt(ms, "b");
+        }
+        runUntil(100);
+
+        assertThat(departed).hasSize(8).endsWith("a at 35", "b at 35");
+    }
+
+    @Test
     void partitionsThatHangDelayOthersOnlyForAWhile() {
-        departTwice();
+        departWithEightBatches();
         startAt(20, "c");
         startAt(21, "d");
         runUntil(600);
@@ -114,7 +126,7 @@ class DeparturesTest {
 
     @Test
     void aSinglePartitionWaitsOnlyForItsLingerTime() {
-        departTwice();
+        departWithEightBatches();
         startAt(20, "c");
         runUntil(1_000);
 
