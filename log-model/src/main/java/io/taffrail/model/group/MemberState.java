@@ -4,10 +4,13 @@ package io.taffrail.model.group;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.Holding.Stage;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -24,6 +27,10 @@ import java.util.function.Predicate;
  */
 public final class MemberState {
     private final Map<TopicPartition, Holding> holdings = new LinkedHashMap<>();
+
+    /** Partitions with deliveries since {@link #processedAll}, which each poll calls. */
+    private final Set<TopicPartition> delivered = new HashSet<>();
+
     private long sessionTimeoutMs;
     private long heardMs;
 
@@ -74,7 +81,10 @@ public final class MemberState {
      */
     public boolean lost(GrantedPosition partition) {
         Optional<Holding> lost = find(partition);
-        lost.ifPresent(unused -> holdings.remove(partition.partition()));
+        if (lost.isPresent()) {
+            holdings.remove(partition.partition());
+            delivered.remove(partition.partition());
+        }
         return lost.filter(holding -> holding.stage() != Stage.RELEASED).isPresent();
     }
 
@@ -85,6 +95,7 @@ public final class MemberState {
      */
     public void resume(GrantedPosition next) {
         holdings.put(next.partition(), Holding.resumed(next));
+        delivered.add(next.partition());
     }
 
     /**
@@ -97,7 +108,10 @@ public final class MemberState {
      */
     public boolean deliver(GrantedPosition next, long nowMs) {
         Optional<Holding> holding = owned(next).filter(unused -> mayProcess(nowMs));
-        holding.ifPresent(present -> present.delivered(next.position()));
+        if (holding.isPresent()) {
+            holding.get().delivered(next.position());
+            delivered.add(next.partition());
+        }
         return holding.isPresent();
     }
 
@@ -111,7 +125,11 @@ public final class MemberState {
 
     /** Called when the application has processed all delivered records. */
     public void processedAll() {
-        holdings.values().forEach(Holding::processedAll);
+        delivered.stream()
+                .map(holdings::get)
+                .filter(Objects::nonNull)
+                .forEach(Holding::processedAll);
+        delivered.clear();
     }
 
     /**

@@ -30,7 +30,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -67,6 +66,9 @@ final class FetchSession implements FetchStream.Listener {
 
     /** Readers that may have records, in the order of their turns. Has all that do. */
     private final Set<PartitionReader> ready = new LinkedHashSet<>();
+
+    /** Readers that may have a failure. Has all that do. */
+    private final Set<PartitionReader> failed = new LinkedHashSet<>();
 
     private final Map<HostPort, FetchStream> streams = new HashMap<>();
     private final Runnable onNews = this::lookForNewLeaders;
@@ -156,6 +158,7 @@ final class FetchSession implements FetchStream.Listener {
         PartitionReader left = readers.remove(partition);
         if (left != null) {
             ready.remove(left);
+            failed.remove(left);
             left.leaveSlot();
         }
     }
@@ -248,7 +251,7 @@ final class FetchSession implements FetchStream.Listener {
             openSlot(reader);
         } else {
             reader.setOpening(false);
-            reader.fail(unwrap(failure));
+            fail(reader, unwrap(failure));
             notifyAll();
         }
     }
@@ -357,7 +360,7 @@ final class FetchSession implements FetchStream.Listener {
             reader.seek(elsewhere.get());
             reopenLater(reader, reader.backoff().after(failure));
         } else {
-            reader.fail(failure.toException("cannot read " + reader.partition()));
+            fail(reader, failure.toException("cannot read " + reader.partition()));
         }
     }
 
@@ -419,6 +422,15 @@ final class FetchSession implements FetchStream.Listener {
                 });
     }
 
+    private void fail(PartitionReader reader, TaffrailException why) {
+        reader.fail(why);
+        failed.add(reader);
+    }
+
+    private static boolean isFailureDue(PartitionReader reader) {
+        return reader.failure().isPresent() && !reader.isPaused();
+    }
+
     /**
      * Throws the failure of a partition that cannot be read. If the failure may pass, the partition
      * is tried again afterwards.
@@ -431,8 +443,9 @@ final class FetchSession implements FetchStream.Listener {
         if (expired.isPresent()) {
             throw expired.get();
         }
-        for (PartitionReader reader : readers.values()) {
-            if (reader.failure().isPresent() && !reader.isPaused()) {
+        failed.removeIf(reader -> reader.failure().isEmpty());
+        for (PartitionReader reader : failed) {
+            if (isFailureDue(reader)) {
                 TaffrailException failure = reader.failure().get();
                 if (failure.retriable()) {
                     reader.clearFailure();
@@ -479,7 +492,7 @@ final class FetchSession implements FetchStream.Listener {
             reader.returned(loan.decoder(), records);
             if (damage != null) {
                 reader.leaveSlot();
-                reader.fail(damage);
+                fail(reader, damage);
             }
         }
     }
@@ -494,10 +507,9 @@ final class FetchSession implements FetchStream.Listener {
      * poll} must return without them.
      */
     synchronized boolean awaitRecords(long deadlineNanos) {
-        Predicate<PartitionReader> wantsPoll =
-                reader ->
-                        reader.hasRecords() || (reader.failure().isPresent() && !reader.isPaused());
-        while (overdue == null && readers.values().stream().noneMatch(wantsPoll)) {
+        while (overdue == null
+                && ready.stream().noneMatch(PartitionReader::hasRecords)
+                && failed.stream().noneMatch(FetchSession::isFailureDue)) {
             long leftMs =
                     TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime() + 999_999);
             if (woken || closed || isFinished() || leftMs <= 0) {
