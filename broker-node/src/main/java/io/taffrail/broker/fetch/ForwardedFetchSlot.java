@@ -145,7 +145,7 @@ final class ForwardedFetchSlot implements FetchSlot, FetchLink.SlotListener {
     private void dropArrived() {
         if (arrived != null) {
             arrived = null;
-            link.next();
+            link.next(numberThere);
         }
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.forward;
 
+import com.google.protobuf.ByteString;
 import com.google.rpc.Status;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -8,6 +9,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.netty.buffer.ByteBuf;
+import io.taffrail.api.Parts;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchClose;
 import io.taffrail.api.v1.FetchOpen;
@@ -16,23 +18,26 @@ import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.Routing;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.Executor;
 
 /**
  * Fetch call to one leader, for all slots of a client's stream whose partitions it leads. It holds
- * at most one response and requests the next only when {@link #next} is called. If the client does
- * not read, its data stays at the leader. Slots have their own numbers here, as in {@link
- * ProduceLink}. Not thread-safe: used only on the given executor, which runs one task at a time.
+ * at most one message, and requests the next when the slots have passed on all its responses. If
+ * the client does not read, its data stays at the leader. Slots have their own numbers here, as in
+ * {@link ProduceLink}. Not thread-safe: used only on the given executor, which runs one task at a
+ * time.
  */
 public final class FetchLink {
-    private static final MethodDescriptor<FetchRequest, ReceivedAnswer> METHOD =
-            LogServiceGrpc.getFetchMethod().toBuilder(
-                            LogServiceGrpc.getFetchMethod().getRequestMarshaller(),
-                            ReceivedAnswer.MARSHALLER)
+    private static final MethodDescriptor<ByteString, List<ReceivedAnswer>> METHOD =
+            LogServiceGrpc.getFetchMethod().toBuilder(Bytes.MARSHALLER, ReceivedAnswer.MARSHALLER)
                     .build();
 
     /** Receiver of the leader's responses for one slot. */
@@ -53,20 +58,34 @@ public final class FetchLink {
 
     private record Slot(Elsewhere leader, SlotListener listener) {}
 
-    private final ClientCall<FetchRequest, ReceivedAnswer> call;
+    private final ClientCall<ByteString, List<ReceivedAnswer>> call;
+    private final Executor executor;
+    private final MergedRequests requests;
     private final Map<Integer, Slot> slots = new LinkedHashMap<>();
+    private final Queue<ReceivedAnswer> arrived = new ArrayDeque<>();
+    private final Set<Integer> holding = new HashSet<>(); // slots that have a response
+    private boolean requested;
+    private Runnable afterArrived = () -> {};
     private int lastNumber;
     private boolean halfClosed;
     private boolean over;
 
     FetchLink(Channel channel, Executor executor) {
         call = channel.newCall(METHOD, CallOptions.DEFAULT.withExecutor(executor));
+        this.executor = executor;
+        requests = new MergedRequests(this::transmit, executor);
+    }
+
+    private void transmit(ByteString message) {
+        if (!isOver()) {
+            call.sendMessage(message);
+        }
     }
 
     /** Starts the call to the leader. Must be called once, before any other method. */
     void start() {
-        call.start(new Answers(), new Metadata());
-        call.request(1);
+        call.start(new Answers(), Parts.allowed());
+        proceed();
     }
 
     /** Returns whether no more slots can be opened. */
@@ -110,9 +129,7 @@ public final class FetchLink {
      * client sent.
      */
     private void send(FetchRequest.Builder request) {
-        if (!isOver()) {
-            call.sendMessage(request.build());
-        }
+        requests.send(request.build().toByteString());
     }
 
     /** Closes the slot. Its listener is no longer called. */
@@ -122,9 +139,32 @@ public final class FetchLink {
         }
     }
 
-    /** Requests the next response. Called when the last one is no longer held. */
-    public void next() {
-        call.request(1);
+    /** Called when a slot no longer holds its last response. */
+    public void next(int slot) {
+        holding.remove(slot);
+        if (arrived.isEmpty()) {
+            requestIfIdle();
+        } else if (arrived.element().header().getSlot() == slot) {
+            executor.execute(this::proceed); // not inside the work of a slot
+        }
+    }
+
+    /** Passes on the responses in their order, until one is for a slot that still has one. */
+    private void proceed() {
+        while (!arrived.isEmpty() && !holding.contains(arrived.element().header().getSlot())) {
+            take(arrived.remove());
+        }
+        if (arrived.isEmpty()) {
+            afterArrived.run();
+            requestIfIdle();
+        }
+    }
+
+    private void requestIfIdle() {
+        if (holding.isEmpty() && !requested && !over) {
+            requested = true;
+            call.request(1);
+        }
     }
 
     /**
@@ -133,6 +173,7 @@ public final class FetchLink {
      */
     void halfClose() {
         if (!isOver()) {
+            requests.flush();
             halfClosed = true;
             call.halfClose();
         }
@@ -151,13 +192,14 @@ public final class FetchLink {
         FetchResponse header = answer.header();
         Slot slot = slots.get(header.getSlot());
         if (slot == null) {
-            next(); // the slot was closed while this response was in flight
-        } else if (header.hasClosed()) {
+            return; // the slot was closed while this response was in flight
+        }
+        if (header.hasClosed()) {
             slots.remove(header.getSlot());
             Status why = LeaderAnswers.closed(header.getClosed(), slot.leader());
             slot.listener().closed(header.toBuilder().setClosed(why).build());
-            next();
         } else {
+            holding.add(header.getSlot());
             slot.listener().answered(forwarded(header), answer.content());
         }
     }
@@ -172,7 +214,6 @@ public final class FetchLink {
     }
 
     private void end(io.grpc.Status status, Metadata trailers) {
-        over = true;
         List<Slot> left = new ArrayList<>(slots.values());
         slots.clear();
         for (Slot slot : left) {
@@ -181,15 +222,24 @@ public final class FetchLink {
         }
     }
 
-    private final class Answers extends ClientCall.Listener<ReceivedAnswer> {
+    private final class Answers extends ClientCall.Listener<List<ReceivedAnswer>> {
         @Override
-        public void onMessage(ReceivedAnswer answer) {
-            take(answer);
+        public void onHeaders(Metadata headers) {
+            requests.allowBy(headers);
+        }
+
+        @Override
+        public void onMessage(List<ReceivedAnswer> answers) {
+            requested = false;
+            arrived.addAll(answers);
+            proceed();
         }
 
         @Override
         public void onClose(io.grpc.Status status, Metadata trailers) {
-            end(status, trailers);
+            over = true;
+            afterArrived = () -> end(status, trailers); // the last records and closings come first
+            proceed();
         }
     }
 }

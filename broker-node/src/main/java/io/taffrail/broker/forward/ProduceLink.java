@@ -66,11 +66,19 @@ public final class ProduceLink {
     private final ClientCall<ByteString, ProduceResponse> call;
     private final Map<Integer, Slot> slots = new LinkedHashMap<>();
     private final Queue<Unsent> unsent = new ArrayDeque<>();
+    private final MergedRequests requests;
     private int lastNumber;
     private boolean over;
 
     ProduceLink(Channel channel, Executor executor) {
         call = channel.newCall(METHOD, CallOptions.DEFAULT.withExecutor(executor));
+        requests = new MergedRequests(this::transmit, executor);
+    }
+
+    private void transmit(ByteString message) {
+        if (!over) {
+            call.sendMessage(message);
+        }
     }
 
     /** Starts the call to the leader. Must be called once, before any other method. */
@@ -126,7 +134,7 @@ public final class ProduceLink {
     private void sendAll() {
         while (!over && call.isReady() && !unsent.isEmpty()) {
             Unsent next = unsent.remove();
-            call.sendMessage(next.message());
+            requests.send(next.message());
             next.taken().run();
         }
     }
@@ -194,6 +202,11 @@ public final class ProduceLink {
     }
 
     private final class Answers extends ClientCall.Listener<ProduceResponse> {
+        @Override
+        public void onHeaders(Metadata headers) {
+            requests.allowBy(headers);
+        }
+
         @Override
         public void onReady() {
             sendAll();

@@ -7,6 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.v1.FetchResponse;
 import java.io.InputStream;
+import java.util.List;
 
 /**
  * Fetch response from a leader. Only the header is decoded.
@@ -19,24 +20,26 @@ record ReceivedAnswer(FetchResponse header, ByteBuf content) {
     /** The fields with records have the highest numbers, so they come last. */
     private static final int FIRST_CONTENT_FIELD = FetchResponse.RECORDS_FIELD_NUMBER;
 
-    /** Marshaller that only reads, because brokers receive these responses and never send them. */
-    static final MethodDescriptor.Marshaller<ReceivedAnswer> MARSHALLER =
+    /** Marshaller for the responses in a message. Only reads, because brokers never send them. */
+    static final MethodDescriptor.Marshaller<List<ReceivedAnswer>> MARSHALLER =
             new MethodDescriptor.Marshaller<>() {
                 @Override
-                public ReceivedAnswer parse(InputStream stream) {
-                    return ReceivedAnswer.parse(stream);
+                public List<ReceivedAnswer> parse(InputStream stream) {
+                    ReceivedMessage message = ReceivedMessage.read(stream);
+                    return message.hasParts()
+                            ? message.parts().stream().map(ReceivedAnswer::of).toList()
+                            : List.of(of(message));
                 }
 
                 @Override
-                public InputStream stream(ReceivedAnswer answer) {
+                public InputStream stream(List<ReceivedAnswer> answers) {
                     throw new UnsupportedOperationException("only reads");
                 }
             };
 
-    private static ReceivedAnswer parse(InputStream stream) {
+    private static ReceivedAnswer of(ReceivedMessage message) {
         ReceivedMessage.Split<FetchResponse> parts =
-                ReceivedMessage.read(stream)
-                        .split(FetchResponse.parser(), field -> field >= FIRST_CONTENT_FIELD);
+                message.split(FetchResponse.parser(), field -> field >= FIRST_CONTENT_FIELD);
         return new ReceivedAnswer(parts.header(), Unpooled.wrappedBuffer(parts.content()));
     }
 }
