@@ -12,13 +12,12 @@ import io.taffrail.testsupport.StopMode;
 import java.io.IOException;
 import java.util.List;
 import java.util.Random;
-import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Stops a {@link JournalWorkload} in its disk operations, cuts the power or kills the process, and
@@ -34,8 +33,8 @@ class JournalCrashTest {
 
     @Test
     void keepsWhatItAcknowledged() throws IOException {
-        crashEverywhere(SEED_FOR_BUGS, SLICES, disk -> {});
-        crashEverywhere(BuildSlice.random().nextInt(Integer.MAX_VALUE), SLICES, disk -> {});
+        crashEverywhere(SEED_FOR_BUGS, SLICES, JournalBug.NONE);
+        crashEverywhere(BuildSlice.random().nextInt(Integer.MAX_VALUE), SLICES, JournalBug.NONE);
     }
 
     static LongStream soakSeeds() {
@@ -46,29 +45,26 @@ class JournalCrashTest {
     @ParameterizedTest
     @MethodSource("soakSeeds")
     void keepsWhatItAcknowledgedThroughEveryCrash(long seed) throws IOException {
-        crashEverywhere(seed, 1, disk -> {});
+        crashEverywhere(seed, 1, JournalBug.NONE);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"journal", ".log", "journal-start.tmp"})
-    void findsAFileThatIsNotForced(String suffix) {
-        Consumer<SimulatedDisk> lie =
-                disk -> disk.ignoreForce(path -> path.toString().endsWith(suffix));
-
-        assertThatThrownBy(() -> crashEverywhere(SEED_FOR_BUGS, SLICES, lie))
-                .isInstanceOf(AssertionError.class);
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void findsAPlantedBug(JournalBug bug) {
+        assertThatThrownBy(() -> crashEverywhere(SEED_FOR_BUGS, SLICES, bug))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining(bug.reason);
     }
 
-    private static void crashEverywhere(long seed, int everyNth, Consumer<SimulatedDisk> lie)
+    private static void crashEverywhere(long seed, int everyNth, JournalBug bug)
             throws IOException {
-        JournalWorkload whole = new JournalWorkload(seed, new SimulatedDisk(seed));
+        JournalWorkload whole = new JournalWorkload(seed, new SimulatedDisk(seed), JournalBug.NONE);
         whole.run();
         Random random = new Random(seed);
         for (long operation = 1L + random.nextInt(everyNth);
                 operation <= whole.disk.operations() + 1;
                 operation += everyNth) {
-            JournalWorkload workload = new JournalWorkload(seed, new SimulatedDisk(operation));
-            lie.accept(workload.disk);
+            JournalWorkload workload = new JournalWorkload(seed, new SimulatedDisk(operation), bug);
             try {
                 crash(workload, operation, random);
             } catch (IOException | RuntimeException | AssertionError e) {

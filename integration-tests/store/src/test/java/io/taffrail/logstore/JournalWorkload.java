@@ -3,6 +3,7 @@ package io.taffrail.logstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
@@ -30,6 +31,7 @@ final class JournalWorkload {
             LogConfig.DEFAULT.withSegmentBytes(2500).withCompaction(Duration.ofDays(1));
 
     final SimulatedDisk disk;
+    private final FileSystem files;
     private final Random random;
     private final List<Model> models = IntStream.range(0, LOG_COUNT).mapToObj(Model::new).toList();
     private JournaledNode node;
@@ -53,8 +55,9 @@ final class JournalWorkload {
         }
     }
 
-    JournalWorkload(long seed, SimulatedDisk disk) {
+    JournalWorkload(long seed, SimulatedDisk disk, JournalBug bug) {
         this.disk = disk;
+        this.files = bug.plantIn(disk);
         this.random = new Random(seed);
     }
 
@@ -73,7 +76,7 @@ final class JournalWorkload {
     }
 
     private void start() throws IOException {
-        node = new JournaledNode(disk, JOURNAL_BYTES);
+        node = new JournaledNode(files, JOURNAL_BYTES);
         for (Model model : models) {
             model.log = node.open(model.number, CONFIG, model);
         }
@@ -147,7 +150,7 @@ final class JournalWorkload {
 
     /** Replays the journal without opening a log, as a start that ends early does. */
     void replay() throws IOException {
-        node = new JournaledNode(disk, JOURNAL_BYTES);
+        node = new JournaledNode(files, JOURNAL_BYTES);
     }
 
     /** Starts again after a crash, and checks all logs. Returns their outcomes. */
