@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.recovery.DamagedRange;

@@ -3,6 +3,7 @@ package io.taffrail.logstore;
 
 import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.epoch.LeaderEpochs;
+import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerSnapshot;
@@ -115,6 +116,9 @@ public final class PartitionLog implements AutoCloseable {
                         config.timestampType(),
                         config.indexIntervalBytes(),
                         environment.producers().max());
+        if (environment.journal().isPresent()) {
+            environment.journal().get().beforeOpening(directory);
+        }
         Optional<String> notReplayed =
                 environment
                         .journal()

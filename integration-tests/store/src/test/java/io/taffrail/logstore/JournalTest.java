@@ -359,6 +359,19 @@ class JournalTest {
     }
 
     @Test
+    void aLogWithADamagedCheckpointIsSuspectAlsoIfTheReplayFails() throws IOException {
+        appendToAll();
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.flipBit(JournaledNode.directory(0).resolve("checkpoint"), 30, 1);
+        disk.failNext(Operation.matching(Kind.FORCE, "*.log"), new IOException("bad sector"));
+
+        node = new JournaledNode(disk, PAGES * PAGE);
+
+        assertThat(node.journal.notReplayed()).isPresent();
+        assertThat(open(0).recoveryReport().outcome()).isEqualTo(Outcome.SUSPECT);
+    }
+
+    @Test
     void aCleanStopEmptiesTheJournalAndTheLogsDoWithoutIt() throws IOException {
         appendToAll();
         appendToAll();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.inspect;
 
-import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
@@ -63,11 +62,7 @@ public record LogFiles(FileSystem files, Path directory, TopicPartition partitio
 
     /** Returns the checkpoint, or empty if it is missing or damaged. */
     public Optional<Checkpoint> checkpoint() throws IOException {
-        try {
-            return Checkpoint.read(files, directory);
-        } catch (DamagedFileException e) {
-            return Optional.empty();
-        }
+        return Checkpoint.readIfIntact(files, directory);
     }
 
     /** Returns the first offset that may be read. */

@@ -2,7 +2,9 @@
 package io.taffrail.logstore.journal;
 
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.ResourceExhaustedException;
+import io.taffrail.logstore.recovery.JournalLoss;
 import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -68,7 +70,7 @@ public final class Journal {
     private final FileSystem files;
     private final Path directory;
     private final Path logsDirectory;
-    private final Clock clock;
+    private final IoTimer rounds;
     private final Executor executor;
     private final Consumer<Duration> onForced;
     private final AtomicLong keys = new AtomicLong();
@@ -81,8 +83,6 @@ public final class Journal {
 
     private volatile Optional<String> notReplayed = Optional.of("it has not been replayed yet");
     private volatile JournalFile file;
-    private volatile long roundBeganNanos;
-    private volatile boolean inRound;
 
     /** Guards the fields below. Never held during I/O. */
     private final Object lock = new Object();
@@ -117,7 +117,7 @@ public final class Journal {
         this.files = files;
         this.directory = directory;
         this.logsDirectory = logsDirectory;
-        this.clock = clock;
+        this.rounds = new IoTimer(clock);
         this.executor = executor;
         this.onForced = onForced;
     }
@@ -223,6 +223,18 @@ public final class Journal {
         return notReplayed;
     }
 
+    /**
+     * Called before a log is opened. After a replay that failed, a log without a checkpoint becomes
+     * suspect, because nothing tells whether it had records in the journal.
+     */
+    public void beforeOpening(Path log) throws IOException {
+        if (isStarted()
+                && notReplayed.isPresent()
+                && JournalReplay.hasLostItsCheckpoint(files, log)) {
+            JournalLoss.mark(files, log);
+        }
+    }
+
     /** Returns whether the journal takes records while it has room. */
     public boolean isRunning() {
         return state() == State.RUNNING;
@@ -235,10 +247,7 @@ public final class Journal {
 
     /** Returns how long the round in progress has taken so far, or zero if there is none. */
     public Duration outstanding() {
-        long beganNanos = roundBeganNanos;
-        return inRound
-                ? Duration.ofNanos(Math.max(0, clock.nanoTime() - beganNanos))
-                : Duration.ZERO;
+        return rounds.outstanding();
     }
 
     // Rounds
@@ -314,8 +323,7 @@ public final class Journal {
             if (!isRunning()) {
                 return false; // a replay ends at the blocks of a round that failed
             }
-            roundBeganNanos = clock.nanoTime();
-            inRound = true;
+            rounds.begin();
             try {
                 file.writeRound(ring, first, round.stream().map(Request::record).toList());
                 onForced.accept(outstanding());
@@ -324,7 +332,7 @@ public final class Journal {
                 stop(e);
                 return false;
             } finally {
-                inRound = false;
+                rounds.end();
             }
         }
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.journal;
 
-import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
@@ -93,9 +92,9 @@ public final class JournalReplay {
             if (!files.isDirectory(log)) {
                 continue;
             }
-            Optional<Checkpoint> checkpoint = checkpointOf(log);
+            Optional<Checkpoint> checkpoint = Checkpoint.readIfIntact(files, log);
             if (checkpoint.isEmpty()) {
-                if (wasUsed(log)) {
+                if (hasLostItsCheckpoint(files, log)) {
                     withoutCheckpoint.add(log);
                 }
             } else if (checkpoint.get().dependsOnJournal()) {
@@ -111,17 +110,10 @@ public final class JournalReplay {
         }
     }
 
-    private Optional<Checkpoint> checkpointOf(Path log) throws IOException {
-        try {
-            return Checkpoint.read(files, log);
-        } catch (DamagedFileException e) {
-            return Optional.empty();
-        }
-    }
-
-    /** Returns false for a log whose creation was interrupted before its first checkpoint. */
-    private boolean wasUsed(Path log) throws IOException {
-        return files.exists(log.resolve(FsyncedEnd.FILE_NAME));
+    /** Returns false also for a log whose creation was interrupted before its first checkpoint. */
+    static boolean hasLostItsCheckpoint(FileSystem files, Path log) throws IOException {
+        return Checkpoint.readIfIntact(files, log).isEmpty()
+                && files.exists(log.resolve(FsyncedEnd.FILE_NAME));
     }
 
     private void replay(Optional<JournalRecord> first, JournalReader reader) throws IOException {

@@ -117,6 +117,16 @@ public record Checkpoint(
         }
     }
 
+    /** Reads the file in {@code directory}. Returns empty if it is missing or damaged. */
+    public static Optional<Checkpoint> readIfIntact(FileSystem files, Path directory)
+            throws IOException {
+        try {
+            return read(files, directory);
+        } catch (DamagedFileException e) {
+            return Optional.empty();
+        }
+    }
+
     private static SmallFile file(FileSystem files, Path directory) {
         return new SmallFile(files, directory.resolve(FILE_NAME), KIND);
     }

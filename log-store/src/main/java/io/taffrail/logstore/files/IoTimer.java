@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.logstore;
+package io.taffrail.logstore.files;
 
 import io.taffrail.model.Clock;
 import java.time.Duration;
@@ -8,25 +8,25 @@ import java.time.Duration;
  * Timer for the I/O operation in progress. One thread calls {@link #begin} and {@link #end}; any
  * thread may call {@link #outstanding}.
  */
-final class IoTimer {
+public final class IoTimer {
     private final Clock clock;
     private volatile long beganNanos;
     private volatile boolean running;
 
-    IoTimer(Clock clock) {
+    public IoTimer(Clock clock) {
         this.clock = clock;
     }
 
-    void begin() {
+    public void begin() {
         beganNanos = clock.nanoTime();
         running = true;
     }
 
-    void end() {
+    public void end() {
         running = false;
     }
 
-    Duration outstanding() {
+    public Duration outstanding() {
         long began = beganNanos;
         return running ? Duration.ofNanos(Math.max(0, clock.nanoTime() - began)) : Duration.ZERO;
     }
