@@ -24,6 +24,7 @@ final class Logging {
         configurator.setContext(context);
         try {
             configurator.doConfigure(resource);
+            context.addTurboFilter(new FailedLookupFilter());
             SLF4JBridgeHandler.removeHandlersForRootLogger();
             SLF4JBridgeHandler.install(); // gRPC logs through java.util.logging
         } catch (JoranException e) {
