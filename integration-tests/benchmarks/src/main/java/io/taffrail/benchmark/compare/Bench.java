@@ -25,10 +25,11 @@ import java.util.stream.Stream;
 final class Bench implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    /**
-     * The JIT compilers of all processes share the cores, and need about this long for each node.
-     */
-    private static final Duration WARM_UP = Duration.ofSeconds(50);
+    /** Share of the used processor time below which the JIT compilers count as finished. */
+    private static final double WARM_JIT_SHARE = 0.1;
+
+    private static final Duration WARM_UP_STEP = Duration.ofSeconds(5);
+    private static final Duration LONGEST_WARM_UP_PER_NODE = Duration.ofMinutes(1);
 
     private final Product product;
     private final boolean slowDisk;
@@ -37,7 +38,6 @@ final class Bench implements AutoCloseable {
     private Client client; // null before the start
     private Path folder; // null before the start
     private double startMs;
-    private long readyNanos;
     private int names;
 
     Bench(Product product, Workload.Suite suite) {
@@ -73,8 +73,7 @@ final class Bench implements AutoCloseable {
         await("the nodes listen", () -> addresses.stream().allMatch(node -> listens(node.api())));
         client = product.connect(bootstrap());
         await("the nodes accept a topic", this::storesARecord);
-        readyNanos = System.nanoTime();
-        startMs = (readyNanos - startNanos) / 1e6;
+        startMs = (System.nanoTime() - startNanos) / 1e6;
     }
 
     private boolean listens(HostPort address) {
@@ -126,11 +125,40 @@ final class Bench implements AutoCloseable {
         return startMs;
     }
 
-    /** Repeats work until the cluster has had its {@link #WARM_UP}, and at least once. */
+    /**
+     * Repeats work until the JIT compilers of nodes and client have finished with it. They share
+     * the cores with the work, so that can take minutes.
+     */
     void warmUp(Callable<?> work) throws Exception {
+        long endNanos = System.nanoTime() + LONGEST_WARM_UP_PER_NODE.toNanos() * nodes.size();
+        double share;
+        do {
+            share = jitShareDuring(work);
+        } while (share > WARM_JIT_SHARE && System.nanoTime() - endNanos < 0);
+        if (share > WARM_JIT_SHARE) {
+            System.err.printf(
+                    "not warm: the JIT compilers still take %.0f %% of the processor time%n",
+                    100 * share);
+        }
+    }
+
+    private double jitShareDuring(Callable<?> work) throws Exception {
+        Usage before = usage();
+        double jitBefore = jitSeconds();
+        Usage used;
         do {
             work.call();
-        } while (System.nanoTime() - readyNanos < WARM_UP.toNanos() * nodes.size());
+            used = usage().minus(before);
+        } while (used.elapsed() < WARM_UP_STEP.toSeconds());
+        return (jitSeconds() - jitBefore) / (used.brokers() + used.client());
+    }
+
+    private double jitSeconds() throws IOException {
+        double seconds = JitTime.seconds(ProcessHandle.current());
+        for (Process node : nodes) {
+            seconds += JitTime.seconds(node.toHandle());
+        }
+        return seconds;
     }
 
     /** Returns a new name for a topic or a group. */
