@@ -34,7 +34,7 @@ public final class StoreBenchmark implements Callable<Integer> {
     @Option(
             names = "--only",
             split = ",",
-            description = "Scenarios to run: append, commit, recovery, compaction, read.")
+            description = "Scenarios to run: append, commit, recovery, replay, compaction, read.")
     private List<String> only = List.copyOf(SCENARIOS.keySet());
 
     @Option(names = "--directory", description = "Where to write: decides which disk is measured.")
@@ -63,6 +63,7 @@ public final class StoreBenchmark implements Callable<Integer> {
         scenarios.put("append", AppendScenario::new);
         scenarios.put("commit", CommitScenario::new);
         scenarios.put("recovery", RecoveryScenario::new);
+        scenarios.put("replay", ReplayScenario::new);
         scenarios.put("compaction", CompactionScenario::new);
         scenarios.put("read", ReadScenario::new);
         return scenarios;
