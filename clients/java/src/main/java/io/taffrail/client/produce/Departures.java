@@ -36,8 +36,7 @@ final class Departures {
     private final LongSupplier nanoTime;
     private final BiConsumer<Duration, Runnable> later;
     private final Set<Partition> waiting = new LinkedHashSet<>();
-    private final Deque<Long> unanswered =
-            new ArrayDeque<>(); // times at which the last batches left
+    private final Deque<Long> unanswered = new ArrayDeque<>(); // when the last batches left
     private OptionalLong scheduledNanos = OptionalLong.empty();
 
     Departures(Duration linger, LongSupplier nanoTime, BiConsumer<Duration, Runnable> later) {
