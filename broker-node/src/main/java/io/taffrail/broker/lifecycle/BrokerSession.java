@@ -405,6 +405,7 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
         committedIndex = response.getCommitIndex();
         answers.incrementAndGet();
         unanswered = false;
+        silentFor = 0; // the next heartbeat may be on its way before the next look
         missingDisk = Optional.empty();
         channels.are(controllers(response));
         channels.isActive(controller);
