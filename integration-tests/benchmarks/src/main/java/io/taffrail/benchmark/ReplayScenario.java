@@ -94,10 +94,10 @@ final class ReplayScenario implements Scenario {
                 AppendScenario.appendOne(log, batch);
             }
         } while (logs.stream().allMatch(log -> log.whenDurable(log.logEndOffset()).isDone()));
-        for (PartitionLog log : logs) {
-            log.abandon();
-        }
         journal.abandon();
+        for (PartitionLog log : logs) {
+            log.discard(); // keeps the files, and ends the checkpoint without a warning
+        }
         if (files.size(workspace.directory().resolve("journal")) < JOURNAL_BYTES * 0.95) {
             throw new IllegalStateException("the journal refused records before it was full");
         }
