@@ -101,6 +101,7 @@ final class Throughput {
     Map<Figure, Double> consume(int readers) throws Exception {
         Stored stored = store(readers);
         try {
+            bench.warmUp(() -> consume(stored, readers));
             return Rounds.steady(Figure.MB_PER_S, () -> consume(stored, readers));
         } finally {
             bench.client().deleteTopic(stored.topic);
