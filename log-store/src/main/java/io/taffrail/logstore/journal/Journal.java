@@ -4,6 +4,7 @@ package io.taffrail.logstore.journal;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.ResourceExhaustedException;
+import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.JournalLoss;
 import io.taffrail.model.Clock;
 import java.io.IOException;
@@ -230,7 +231,8 @@ public final class Journal {
     public void beforeOpening(Path log) throws IOException {
         if (isStarted()
                 && notReplayed.isPresent()
-                && JournalReplay.hasLostItsCheckpoint(files, log)) {
+                && Checkpoint.readIfIntact(files, log).isEmpty()
+                && JournalReplay.wasUsed(files, log)) {
             JournalLoss.mark(files, log);
         }
     }

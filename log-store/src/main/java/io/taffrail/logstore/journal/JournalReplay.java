@@ -94,7 +94,7 @@ public final class JournalReplay {
             }
             Optional<Checkpoint> checkpoint = Checkpoint.readIfIntact(files, log);
             if (checkpoint.isEmpty()) {
-                if (hasLostItsCheckpoint(files, log)) {
+                if (wasUsed(files, log)) {
                     withoutCheckpoint.add(log);
                 }
             } else if (checkpoint.get().dependsOnJournal()) {
@@ -110,10 +110,9 @@ public final class JournalReplay {
         }
     }
 
-    /** Returns false also for a log whose creation was interrupted before its first checkpoint. */
-    static boolean hasLostItsCheckpoint(FileSystem files, Path log) throws IOException {
-        return Checkpoint.readIfIntact(files, log).isEmpty()
-                && files.exists(log.resolve(FsyncedEnd.FILE_NAME));
+    /** Returns false for a log whose creation was interrupted before its first checkpoint. */
+    static boolean wasUsed(FileSystem files, Path log) throws IOException {
+        return files.exists(log.resolve(FsyncedEnd.FILE_NAME));
     }
 
     private void replay(Optional<JournalRecord> first, JournalReader reader) throws IOException {
