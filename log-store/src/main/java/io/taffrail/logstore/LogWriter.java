@@ -37,7 +37,7 @@ final class LogWriter {
     private volatile ProducerStates producers; // expiry does not take the log's lock
 
     /**
-     * @param tail receives the appends of a leader; nobody reads the tail of a follower
+     * @param tail keeps recent appends in memory; only a leader's, because followers serve no reads
      * @param onWritten receives the bytes of each append, once they are in the active segment
      */
     LogWriter(
