@@ -9,23 +9,18 @@ import io.grpc.stub.StreamObserver;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.SessionRequest;
 import io.taffrail.api.internal.v1.SessionResponse;
-import io.taffrail.broker.metadata.ClusterState;
 import io.taffrail.broker.metadata.ControllerChannels;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.HostPort;
-import io.taffrail.model.cluster.ReplicaLimits;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -94,25 +89,14 @@ class BrokerSessionTest {
         try (DataDirectory directory =
                         DataDirectory.open(new NioFileSystem(), folder.resolve("data"), 1);
                 BrokerSession session =
-                        new BrokerSession(
-                                new BrokerIdentity(
-                                        1,
-                                        new UUID(1, 2),
-                                        List.of(),
-                                        Optional.empty(),
-                                        "test",
-                                        new ReplicaLimits(100, 100)),
+                        TestSessions.of(
                                 directory,
                                 channels,
-                                new ClusterState(executor, OptionalInt::empty),
                                 () -> {
                                     if (failures.getAndDecrement() > 0) {
                                         throw new OutOfMemoryError("of the test");
                                     }
                                     return HEALTH;
-                                },
-                                refusal -> {
-                                    throw new AssertionError(refusal);
                                 },
                                 executor,
                                 Duration.ofMillis(10))) {

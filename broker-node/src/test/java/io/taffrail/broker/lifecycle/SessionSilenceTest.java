@@ -10,22 +10,17 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.taffrail.api.internal.v1.SessionResponse;
-import io.taffrail.broker.metadata.ClusterState;
 import io.taffrail.broker.metadata.ControllerChannels;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.HostPort;
-import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.testsupport.SimulatedProcess;
 import io.taffrail.testsupport.SimulatedScheduler;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -131,23 +126,12 @@ class SessionSilenceTest {
         try (DataDirectory directory =
                         DataDirectory.open(new NioFileSystem(), folder.resolve("data"), 1);
                 BrokerSession session =
-                        new BrokerSession(
-                                new BrokerIdentity(
-                                        1,
-                                        new UUID(1, 2),
-                                        List.of(),
-                                        Optional.empty(),
-                                        "test",
-                                        new ReplicaLimits(100, 100)),
+                        TestSessions.of(
                                 directory,
                                 new ControllerChannels(
                                         Map.of(1, new HostPort("controller", 1)),
                                         address -> new SlowController(delay)),
-                                new ClusterState(executor, OptionalInt::empty),
                                 () -> READY,
-                                refusal -> {
-                                    throw new AssertionError(refusal);
-                                },
                                 executor,
                                 Duration.ofMillis(500))) {
             var unused = session.start();

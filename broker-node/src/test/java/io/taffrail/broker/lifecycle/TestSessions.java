@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.lifecycle;
+
+import io.taffrail.broker.metadata.ClusterState;
+import io.taffrail.broker.metadata.ControllerChannels;
+import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.model.cluster.ReplicaLimits;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.UUID;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
+
+/** Sessions of a broker for tests. */
+final class TestSessions {
+    private TestSessions() {}
+
+    /** Returns a session of broker 1 that is not started, and that no controller may refuse. */
+    static BrokerSession of(
+            DataDirectory directory,
+            ControllerChannels channels,
+            Supplier<BrokerSession.Health> health,
+            ScheduledExecutorService executor,
+            Duration heartbeatInterval) {
+        return new BrokerSession(
+                new BrokerIdentity(
+                        1,
+                        new UUID(1, 2),
+                        List.of(),
+                        Optional.empty(),
+                        "test",
+                        new ReplicaLimits(100, 100)),
+                directory,
+                channels,
+                new ClusterState(executor, OptionalInt::empty),
+                health,
+                refusal -> {
+                    throw new AssertionError(refusal);
+                },
+                executor,
+                heartbeatInterval);
+    }
+}
