@@ -28,7 +28,11 @@ public final class SimulatedScheduler {
         }
     }
 
-    private final PriorityQueue<Event> events = new PriorityQueue<>();
+    private static final long SOON_NANOS = 5_000_000;
+
+    // Most events are due soon. In one queue, each would be sorted past thousands of timeouts.
+    private final PriorityQueue<Event> soon = new PriorityQueue<>();
+    private final PriorityQueue<Event> later = new PriorityQueue<>();
     private final Random random;
     private long nowNanos;
     private long count;
@@ -59,15 +63,23 @@ public final class SimulatedScheduler {
     /** Runs {@code action} after {@code delayNanos}. A negative delay counts as 0. */
     public void afterNanos(long delayNanos, Runnable action) {
         long at = nowNanos + Math.max(0, delayNanos);
-        events.add(new Event(at, random.nextInt(), ++count, action));
+        (delayNanos < SOON_NANOS ? soon : later)
+                .add(new Event(at, random.nextInt(), ++count, action));
     }
 
     /** Runs the next event. Returns false if there is none. */
     public boolean runNext() {
-        Event next = events.poll();
-        if (next == null) {
+        return runNextUpTo(Long.MAX_VALUE);
+    }
+
+    private boolean runNextUpTo(long endNanos) {
+        boolean isSoon =
+                later.isEmpty() || (!soon.isEmpty() && soon.peek().compareTo(later.peek()) < 0);
+        PriorityQueue<Event> events = isSoon ? soon : later;
+        if (events.isEmpty() || events.peek().atNanos() > endNanos) {
             return false;
         }
+        Event next = events.poll();
         nowNanos = next.atNanos();
         next.action().run();
         return true;
@@ -75,11 +87,7 @@ public final class SimulatedScheduler {
 
     /** Moves the time forward, and runs all events that become due. */
     public void runFor(Duration time) {
-        long end = nowNanos + time.toNanos();
-        while (!events.isEmpty() && events.peek().atNanos() <= end) {
-            runNext();
-        }
-        nowNanos = end;
+        runUntil(() -> false, time);
     }
 
     /**
@@ -89,11 +97,10 @@ public final class SimulatedScheduler {
     public boolean runUntil(BooleanSupplier condition, Duration atMost) {
         long end = nowNanos + atMost.toNanos();
         while (!condition.getAsBoolean()) {
-            if (events.isEmpty() || events.peek().atNanos() > end) {
+            if (!runNextUpTo(end)) {
                 nowNanos = end;
                 return condition.getAsBoolean();
             }
-            runNext();
         }
         return true;
     }

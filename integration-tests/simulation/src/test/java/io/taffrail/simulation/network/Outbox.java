@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.network;
 
+import io.grpc.KnownLength;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -30,7 +31,10 @@ final class Outbox {
 
     static byte[] bytesOf(InputStream marshalled) {
         try (marshalled) {
-            return marshalled.readAllBytes();
+            // readAllBytes allocates 8 KiB for each message.
+            return marshalled instanceof KnownLength
+                    ? marshalled.readNBytes(marshalled.available())
+                    : marshalled.readAllBytes();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
