@@ -33,7 +33,8 @@ final class FailedLookupFilter extends TurboFilter {
             String message,
             Object[] arguments,
             Throwable thrown) {
-        if (message == null || !logger.getName().equals("io.grpc.internal.ManagedChannelImpl")) {
+        // Ratis has a copy of gRPC in another package.
+        if (message == null || !logger.getName().endsWith("io.grpc.internal.ManagedChannelImpl")) {
             return FilterReply.NEUTRAL;
         }
         Matcher warning = WARNING.matcher(message);

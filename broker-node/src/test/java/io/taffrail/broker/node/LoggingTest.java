@@ -13,16 +13,19 @@ import ch.qos.logback.core.read.ListAppender;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class LoggingTest {
-    @Test
-    void eachHostWithoutAnAddressIsReportedOnce() {
+    @ParameterizedTest
+    @ValueSource(strings = {"", "org.apache.ratis.thirdparty."})
+    void eachHostWithoutAnAddressIsReportedOnce(String prefix) {
         LoggerContext context = new LoggerContext();
         context.setMDCAdapter(new LogbackMDCAdapter());
         context.addTurboFilter(new FailedLookupFilter());
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         lines.start();
-        Logger grpc = context.getLogger("io.grpc.internal.ManagedChannelImpl");
+        Logger grpc = context.getLogger(prefix + "io.grpc.internal.ManagedChannelImpl");
         grpc.addAppender(lines);
 
         grpc.warn("[Channel<1>: (a:9650)] Failed to resolve name. status=Status{}");
