@@ -2,6 +2,7 @@
 package io.taffrail.broker.metadata;
 
 import io.grpc.ManagedChannel;
+import io.taffrail.api.transport.Reconnection;
 import io.taffrail.broker.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
@@ -57,7 +58,7 @@ public final class ControllerChannels implements AutoCloseable {
 
     /** Returns the connection to a controller. If it is broken, it connects again at once. */
     public synchronized ManagedChannel channel(int controllerId) {
-        return ChannelFactory.withoutPause(channels.get(controllerId));
+        return Reconnection.prepare(channels.get(controllerId));
     }
 
     /** Returns the node id of the active controller, or empty if it is unknown. */

@@ -31,7 +31,7 @@ record ClusterLinks(
                 new ControllerChannels(addresses(setting), setting.environment().connections());
         ClusterState cluster = new ClusterState(threads.timer(), controllers::active);
         PeerChannels peers = new PeerChannels(setting.environment().connections());
-        cluster.subscribe(peers::retainOnly);
+        cluster.subscribe(peers::follow);
         return new ClusterLinks(
                 controllers,
                 cluster,

@@ -2,12 +2,13 @@
 package io.taffrail.broker.peer;
 
 import io.grpc.ManagedChannel;
+import io.taffrail.api.transport.Reconnection;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -39,6 +40,7 @@ public final class PeerChannels implements AutoCloseable {
             new TreeMap<>(
                     Comparator.comparing((Key key) -> key.address().toString())
                             .thenComparing(Key::use));
+    private Map<HostPort, Long> brokerEpochs = Map.of();
     private boolean closed;
 
     public PeerChannels(ChannelFactory factory) {
@@ -52,7 +54,7 @@ public final class PeerChannels implements AutoCloseable {
      * @throws IllegalStateException if the connections are closed
      */
     public ManagedChannel channel(HostPort address, Use use) {
-        return ChannelFactory.withoutPause(present(new Key(address, use)));
+        return Reconnection.prepare(present(new Key(address, use)));
     }
 
     private synchronized ManagedChannel present(Key key) {
@@ -62,13 +64,30 @@ public final class PeerChannels implements AutoCloseable {
         return channels.computeIfAbsent(key, absent -> factory.open(absent.address()));
     }
 
-    /** Closes the connections to addresses at which no broker is registered. */
-    public void retainOnly(MetadataImage image) {
-        Set<HostPort> registered = new HashSet<>();
+    /**
+     * Closes the connections to addresses at which no broker is registered. Stops waiting for the
+     * previous process of a broker that has registered again.
+     */
+    public void follow(MetadataImage image) {
+        Map<HostPort, Long> registered = new HashMap<>();
         for (BrokerEntry broker : image.brokers()) {
-            broker.apiAddress().ifPresent(registered::add);
+            broker.apiAddress().ifPresent(address -> registered.put(address, broker.brokerEpoch()));
         }
-        takeUnless(registered).forEach(ManagedChannel::shutdownNow);
+        takeUnless(registered.keySet()).forEach(ManagedChannel::shutdownNow);
+        registeredAgain(registered).forEach(Reconnection::restart);
+    }
+
+    private synchronized List<ManagedChannel> registeredAgain(Map<HostPort, Long> registered) {
+        List<ManagedChannel> again = new ArrayList<>();
+        channels.forEach(
+                (key, channel) -> {
+                    Long before = brokerEpochs.get(key.address());
+                    if (before != null && !before.equals(registered.get(key.address()))) {
+                        again.add(channel);
+                    }
+                });
+        brokerEpochs = registered;
+        return again;
     }
 
     private synchronized List<ManagedChannel> takeUnless(Set<HostPort> registered) {

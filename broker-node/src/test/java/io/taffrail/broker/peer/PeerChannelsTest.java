@@ -15,12 +15,20 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.taffrail.broker.peer.PeerChannels.Use;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.Endpoint;
+import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.testsupport.FreePorts;
+import io.taffrail.testsupport.SilentPort;
 import io.taffrail.testsupport.TestImages;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -51,7 +59,7 @@ class PeerChannelsTest {
         ManagedChannel gone = channels.channel(ONE, Use.IN_SYNC);
         ManagedChannel kept = channels.channel(TWO, Use.IN_SYNC);
 
-        channels.retainOnly(MetadataImage.EMPTY.apply(TestImages.broker(2, TWO.host())));
+        channels.follow(MetadataImage.EMPTY.apply(TestImages.broker(2, TWO.host())));
 
         assertThat(gone.isShutdown()).isTrue();
         assertThat(kept.isShutdown()).isFalse();
@@ -79,12 +87,9 @@ class PeerChannelsTest {
         for (int i = 0; i < 20; i++) {
             assertThat(askHealth(address)).isEqualTo(Status.Code.UNAVAILABLE);
         }
-        awaitEndOfAttempts(channel); // an attempt from before the server's start may still fail
-        Server server =
-                NettyServerBuilder.forAddress(new InetSocketAddress(address.host(), address.port()))
-                        .addService(new HealthStatusManager().getHealthService())
-                        .build()
-                        .start();
+        // An attempt from before the server's start may still fail.
+        awaitEnd(ConnectivityState.CONNECTING, channel);
+        Server server = serve(address);
         try {
             assertThat(askHealth(address)).isEqualTo(Status.Code.OK);
         } finally {
@@ -92,10 +97,78 @@ class PeerChannelsTest {
         }
     }
 
-    private static void awaitEndOfAttempts(ManagedChannel channel) throws Exception {
-        for (ConnectivityState state = channel.getState(false);
-                state == ConnectivityState.CONNECTING;
-                state = channel.getState(false)) {
+    @Test
+    void aWaitingCallReachesABrokerThatHasRegisteredAgain() throws Exception {
+        HostPort address = FreePorts.next();
+        channels.follow(registered(address, 1));
+        try (SilentPort old = new SilentPort(address)) {
+            var answer =
+                    HealthGrpc.newFutureStub(channels.channel(address, Use.CONTROL))
+                            .check(HealthCheckRequest.getDefaultInstance());
+            old.holdOneAndLeave();
+            Server server = serve(address);
+            try {
+                channels.follow(registered(address, 2));
+
+                assertThat(answer).succeedsWithin(30, TimeUnit.SECONDS);
+            } finally {
+                server.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+            }
+        }
+    }
+
+    @Test
+    void looksTheNameUpAgainAfterTheConnectionHasEnded() throws Exception {
+        HostPort first = FreePorts.next();
+        HostPort second = FreePorts.next();
+        Server before = serve(first);
+        Server after = serve(second);
+        try (MovingName name = new MovingName(first);
+                PeerChannels named = new PeerChannels(address -> name.channel())) {
+            ManagedChannel channel = named.channel(ONE, Use.CONTROL);
+            assertThat(askHealth(channel)).isEqualTo(Status.Code.OK);
+            before.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+            awaitEnd(ConnectivityState.READY, channel);
+            name.moveTo(second);
+
+            assertThat(askHealth(named.channel(ONE, Use.CONTROL))).isEqualTo(Status.Code.OK);
+        } finally {
+            before.shutdownNow();
+            after.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+        }
+    }
+
+    private static MetadataImage registered(HostPort address, long brokerEpoch) {
+        return MetadataImage.EMPTY.apply(
+                new MetadataChange.BrokerChanged(
+                        new BrokerEntry(
+                                1,
+                                brokerEpoch,
+                                new UUID(1, brokerEpoch),
+                                List.of(new Endpoint(Endpoint.Kind.API, address)),
+                                Optional.empty(),
+                                List.of(
+                                        new BrokerEntry.Directory(
+                                                TestImages.directoryOf(1), false)),
+                                1,
+                                1,
+                                "test",
+                                0,
+                                false,
+                                false,
+                                false,
+                                false)));
+    }
+
+    private static Server serve(HostPort address) throws IOException {
+        return NettyServerBuilder.forAddress(new InetSocketAddress(address.host(), address.port()))
+                .addService(new HealthStatusManager().getHealthService())
+                .build()
+                .start();
+    }
+
+    private static void awaitEnd(ConnectivityState state, ManagedChannel channel) throws Exception {
+        while (channel.getState(false) == state) {
             CompletableFuture<Void> changed = new CompletableFuture<>();
             channel.notifyWhenStateChanged(state, () -> changed.complete(null));
             changed.get(30, TimeUnit.SECONDS);
@@ -103,9 +176,13 @@ class PeerChannelsTest {
     }
 
     private Status.Code askHealth(HostPort address) {
+        return askHealth(channels.channel(address, Use.CONTROL));
+    }
+
+    private static Status.Code askHealth(ManagedChannel channel) {
         try {
             var unused =
-                    HealthGrpc.newBlockingStub(channels.channel(address, Use.CONTROL))
+                    HealthGrpc.newBlockingStub(channel)
                             .withDeadlineAfter(30, TimeUnit.SECONDS)
                             .check(HealthCheckRequest.getDefaultInstance());
             return Status.Code.OK;

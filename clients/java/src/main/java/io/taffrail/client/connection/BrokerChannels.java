@@ -2,9 +2,9 @@
 package io.taffrail.client.connection;
 
 import io.grpc.ClientInterceptor;
-import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.netty.channel.ChannelOption;
+import io.taffrail.api.transport.Reconnection;
 import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.model.Clock;
@@ -75,10 +75,7 @@ public final class BrokerChannels implements AutoCloseable {
             channel.shutdownNow();
             throw new IllegalStateException("the client is closed");
         }
-        if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            channel.enterIdle(); // the caller has backed off already: reconnect now
-        }
-        return channel;
+        return Reconnection.prepare(channel);
     }
 
     private ManagedChannel open(HostPort address) {
@@ -126,11 +123,17 @@ public final class BrokerChannels implements AutoCloseable {
     }
 
     /**
-     * Forgets earlier failures of an address. Called when the cluster's metadata shows that the
-     * broker can serve.
+     * Forgets earlier failures of an address, and attempts to connect that may lead to its previous
+     * process. Called when the cluster's metadata shows that the broker can serve.
      */
     void forgive(HostPort address) {
         outages.remove(address);
+        channels.forEach(
+                (key, channel) -> {
+                    if (key.address().equals(address)) {
+                        Reconnection.restart(channel);
+                    }
+                });
     }
 
     /** Returns whether a broker failed recently and should be avoided. */
