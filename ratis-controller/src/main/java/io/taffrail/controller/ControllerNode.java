@@ -194,6 +194,7 @@ public final class ControllerNode implements AutoCloseable {
                         new SuccessorCheck(
                                 raft.clusterId(), environment.connections(), environment.onDeath()),
                         environment.clock(),
+                        threads.executors().probes(),
                         settings.electionTimeout().multipliedBy(COMMIT_TIMEOUTS),
                         this::showMembers);
         synchronized (this) {

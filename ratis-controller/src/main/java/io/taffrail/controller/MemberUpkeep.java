@@ -3,6 +3,7 @@ package io.taffrail.controller;
 
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.membership.CommitWatch;
+import io.taffrail.controller.membership.ConnectionWatch;
 import io.taffrail.controller.membership.ContactWatch;
 import io.taffrail.controller.membership.FollowerWatch;
 import io.taffrail.controller.membership.GroupPlan;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,13 +50,17 @@ final class MemberUpkeep implements Runnable {
     private final ContactWatch contacts = new ContactWatch();
     private final CommitWatch commits;
     private final LeaderWatch leaders;
+    private final ConnectionWatch connections;
+    private final Executor blocking;
     private final long idleAtMost;
+    private CompletableFuture<Void> dropping = CompletableFuture.completedFuture(null);
     private long lastIndex = -1;
     private long idleSince;
     private OptionalLong target = OptionalLong.empty();
     private volatile boolean caughtUp;
 
     /**
+     * @param blocking executor for tasks that block
      * @param patience maximum time that a leader may commit nothing, and that an election may take
      * @param onMembers receives the members as this one sees them; an empty list if it does not
      *     lead
@@ -64,12 +70,15 @@ final class MemberUpkeep implements Runnable {
             RemovalCheck removal,
             SuccessorCheck successors,
             Clock clock,
+            Executor blocking,
             Duration patience,
             Consumer<List<QuorumMember>> onMembers) {
         this.member = member;
         this.removal = removal;
         this.successors = successors;
         this.clock = clock;
+        this.blocking = blocking;
+        this.connections = new ConnectionWatch(clock.nanoTime());
         this.commits = new CommitWatch(patience);
         this.idleAtMost = patience.multipliedBy(IDLE_PATIENCES).toNanos();
         Duration leaderPatience =
@@ -100,6 +109,7 @@ final class MemberUpkeep implements Runnable {
             lookForASuccessor();
             lookWhetherCaughtUp();
             lookForALeader();
+            lookAtTheConnections();
             lookAtTheGroup();
         } catch (RuntimeException | Error e) {
             LOG.error(
@@ -133,6 +143,14 @@ final class MemberUpkeep implements Runnable {
     private void lookForALeader() {
         boolean fine = member.hasLeader() || !member.isMember();
         leaders.look(fine, clock.nanoTime()).ifPresent(LOG::warn);
+    }
+
+    private void lookAtTheConnections() {
+        if (dropping.isDone()
+                && connections.look(member.connectionRole(), member.term(), clock.nanoTime())) {
+            dropping = CompletableFuture.runAsync(member::dropConnections, blocking);
+            whenDone(dropping, "the connections to the other controllers could not be closed");
+        }
     }
 
     private void lookWhetherCaughtUp() {

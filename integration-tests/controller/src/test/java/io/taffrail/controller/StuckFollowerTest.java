@@ -13,6 +13,8 @@ import io.taffrail.controller.ratis.RaftDirectory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.testsupport.FreePorts;
+import io.taffrail.testsupport.SilentPort;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -205,12 +207,30 @@ class StuckFollowerTest {
         }
     }
 
+    @Test
+    void aCandidateReachesAMemberWhoseOldAddressDoesNotAnswer() throws Exception {
+        HostPort address = FreePorts.next();
+        ControllerSettings settings = TestSettings.alone(folder);
+        form(settings, address);
+        try (SilentPort old = new SilentPort(address);
+                ControllerNode node =
+                        ControllerNode.start(settings, TestSettings.environment(why -> {}))) {
+            old.holdOneAndLeave();
+            Server server = serve(new Follower(), old.socketAddress());
+            try {
+                TestQuorum.await(node::active, "it leads with the follower");
+            } finally {
+                server.shutdownNow();
+            }
+        }
+    }
+
     private static Server serve(Follower follower) throws Exception {
-        return NettyServerBuilder.forAddress(
-                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-                .addService(follower)
-                .build()
-                .start();
+        return serve(follower, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+    }
+
+    private static Server serve(Follower follower, InetSocketAddress address) throws Exception {
+        return NettyServerBuilder.forAddress(address).addService(follower).build().start();
     }
 
     private static void form(ControllerSettings settings, HostPort follower) throws Exception {

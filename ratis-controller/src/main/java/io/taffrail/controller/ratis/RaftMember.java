@@ -3,6 +3,7 @@ package io.taffrail.controller.ratis;
 
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.membership.ConnectionWatch;
 import io.taffrail.controller.membership.GroupChanges;
 import io.taffrail.controller.membership.GroupConfiguration;
 import io.taffrail.controller.quorum.Applied;
@@ -27,6 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.ServerRpcProto;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -188,6 +190,27 @@ public final class RaftMember implements Quorum, AutoCloseable {
      */
     public boolean hasLeader() {
         return info().isLeader() ? isLeader() : info().getLeaderId() != null;
+    }
+
+    /** Returns the role that decides whether this member uses connections to the others. */
+    public ConnectionWatch.Role connectionRole() {
+        if (info().isLeader()) {
+            return ConnectionWatch.Role.LEADER;
+        }
+        return hasLeader() ? ConnectionWatch.Role.FOLLOWER : ConnectionWatch.Role.WITHOUT_LEADER;
+    }
+
+    /**
+     * Closes the connections to the other members. The next request opens new ones. Blocks for some
+     * seconds if requests are in progress.
+     */
+    public void dropConnections() {
+        var connections = ((GrpcServicesImpl) server.getServerRpc()).getProxies();
+        for (RaftPeer peer : division.getRaftConf().getAllPeers()) {
+            if (!info().isLeader()) { // it may have been elected meanwhile
+                connections.resetProxy(peer.getId());
+            }
+        }
     }
 
     /**
