@@ -208,6 +208,9 @@ final class PodTemplate {
             arguments.add("--volume=" + volume + ":" + mount.get("mountPath").asText() + options);
         }
         Map<String, String> environment = environment(main.remove("env"), ordinal);
+        // As for all nodes in tests: the second JIT compilers of five would take two cores.
+        environment.merge(
+                "TAFFRAIL_JAVA_OPTS", "-XX:TieredStopAtLevel=1", (own, more) -> own + " " + more);
         environment.forEach((key, value) -> arguments.add("--env=" + key + "=" + value));
         arguments.add(main.remove("image").asText());
         for (JsonNode word : main.remove("args")) {

@@ -23,6 +23,13 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 class StatefulSetIT {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    /**
+     * Time between two records of a producer. The loss of the active controller's pod takes an
+     * election and a session timeout, so {@link #PATIENCE} leaves no time for overloaded cores.
+     */
+    private static final Duration INTERVAL = Duration.ofMillis(100);
+
     private static final Path MANIFEST = Path.of("../..", "deploy", "kubernetes", "taffrail.yaml");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -48,6 +55,7 @@ class StatefulSetIT {
                             template.serviceHost() + ":9650",
                             pods::data,
                             NewTopic.named("steady").withPartitionCount(6),
+                            INTERVAL,
                             PATIENCE)) {
                 workload = begun;
                 workload.awaitProgress();

@@ -87,20 +87,26 @@ final class Workload implements AutoCloseable {
 
     /** Creates the topic and starts all clients, which fail if a retry takes longer than a time. */
     static Workload beginImpatient(ClusterProcesses cluster, NewTopic topic, Duration patience) {
-        return beginImpatient(cluster.bootstrap(), id -> cluster.node(id).data(), topic, patience);
+        return beginImpatient(
+                cluster.bootstrap(), id -> cluster.node(id).data(), topic, MANY, patience);
     }
 
     /**
      * Creates the topic and starts all clients, which fail if a retry takes longer than a time.
      *
      * @param data returns the data directory of a node
+     * @param interval time between two records of a producer
      */
     static Workload beginImpatient(
-            String bootstrap, IntFunction<Path> data, NewTopic topic, Duration patience) {
+            String bootstrap,
+            IntFunction<Path> data,
+            NewTopic topic,
+            Duration interval,
+            Duration patience) {
         return new Workload(
                 data,
                 topic,
-                MANY,
+                interval,
                 ClientSettings.of(bootstrap)
                         .withConnectTimeout(patience)
                         .withRequestTimeout(patience),
