@@ -39,6 +39,10 @@ final class PayloadWriter {
         return size;
     }
 
+    int capacity() {
+        return bytes.length;
+    }
+
     void clear() {
         size = 0;
     }

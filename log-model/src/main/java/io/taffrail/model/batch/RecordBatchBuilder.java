@@ -132,6 +132,11 @@ public final class RecordBatchBuilder {
         return payload.size();
     }
 
+    /** Returns the size of the memory for records. It never shrinks. */
+    public int capacityBytes() {
+        return payload.capacity();
+    }
+
     /**
      * Returns a batch of all records so far. It does not share memory with this builder.
      *

@@ -13,7 +13,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.function.Supplier;
+import java.util.function.IntFunction;
 
 /**
  * Batches of one partition that were never sent: full ones, and the open batch, which still takes
@@ -32,11 +32,15 @@ final class BatchQueue {
 
     private final PartitionRef partition;
     private final int batchBytes;
-    private final Supplier<RecordBatchBuilder> builders;
+    private final IntFunction<RecordBatchBuilder> builders;
     private final Deque<ProducerBatch> full = new ArrayDeque<>();
     private ProducerBatch open;
+    private int lastBytes; // of the batch before the open one
 
-    BatchQueue(PartitionRef partition, int batchBytes, Supplier<RecordBatchBuilder> builders) {
+    /**
+     * @param builders returns a builder, given the size of the last batch
+     */
+    BatchQueue(PartitionRef partition, int batchBytes, IntFunction<RecordBatchBuilder> builders) {
         this.partition = partition;
         this.batchBytes = batchBytes;
         this.builders = builders;
@@ -74,12 +78,14 @@ final class BatchQueue {
                 sealOpen(); // the timestamp is too far from the first one, or the batch has no room
             }
         }
-        ProducerBatch fresh = new ProducerBatch(partition, clock.nanoTime(), builders.get());
+        ProducerBatch fresh =
+                new ProducerBatch(partition, clock.nanoTime(), builders.apply(lastBytes));
         fresh.append(record, delivery);
         open = fresh;
     }
 
     private void sealOpen() {
+        lastBytes = open.payloadBytes();
         full.add(open);
         open = null;
     }

@@ -122,13 +122,12 @@ final class ProducerBatch {
 
     /**
      * Compresses the records and sets their sequence. Sequences within an epoch have no gaps. A
-     * large batch is sent from the memory of its builder. A small one is copied, so that it does
-     * not occupy memory that has grown for a large one.
+     * batch is sent from the memory of its builder, unless it would occupy much more than it needs.
      */
     void encode(ProducerIdentity identity, int baseSequence, WriterContext context) {
         check(encoded == null, "a batch of %s is encoded twice", partition);
         builder.producer(identity.id(), identity.epoch(), baseSequence);
-        if (builder.payloadBytes() >= context.settings().batchBytes() / 2) {
+        if (builder.payloadBytes() >= builder.capacityBytes() / 2) {
             encoded = builder.view();
         } else {
             encoded = builder.build();

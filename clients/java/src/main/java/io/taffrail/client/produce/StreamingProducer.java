@@ -14,16 +14,13 @@ import io.taffrail.client.connection.Waits;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.Partitioner;
-import io.taffrail.model.batch.RecordBatchBuilder;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -46,6 +43,7 @@ public final class StreamingProducer implements Producer {
     private final Connection connection;
     private final Clock clock;
     private final BufferBudget budget;
+    private final BatchBuilders builders;
     private final ProducerTurn turn;
     private final StartedBatches started;
     private final Runnable onNews = this::lookForNewLeaders;
@@ -54,7 +52,6 @@ public final class StreamingProducer implements Producer {
     private final Runnable onClose;
     private final Map<PartitionRef, PartitionWriter> writers = new ConcurrentHashMap<>();
     private final Map<String, StickyPartition> sticky = new ConcurrentHashMap<>();
-    private final Queue<RecordBatchBuilder> spareBuilders = new ConcurrentLinkedQueue<>();
     private volatile TaffrailException fatal;
     private volatile boolean closed; // no more records are accepted
     private volatile boolean stopping; // no more records are sent
@@ -71,6 +68,7 @@ public final class StreamingProducer implements Producer {
         this.clock = clock;
         this.onClose = onClose;
         this.budget = new BufferBudget(settings.maxBufferedBytes(), settings.maxBlock());
+        this.builders = new BatchBuilders(settings, writers::size);
         this.turn = new ProducerTurn(clock, this::onBug);
         this.started = new StartedBatches(turn, settings.linger());
         this.tick = tickLength(settings);
@@ -82,7 +80,7 @@ public final class StreamingProducer implements Producer {
                         turn,
                         new ProduceStreams(connection.channels(), turn, settings.linger()),
                         new IdentitySource(connection, turn),
-                        builder -> spareBuilders.add(builder.reset()),
+                        builders::giveBack,
                         this::onFenced);
         connection.metadata().addListener(onNews);
         turn.later(tick, this::tick);
@@ -181,13 +179,8 @@ public final class StreamingProducer implements Producer {
     }
 
     private PartitionWriter newWriter(PartitionRef partition) {
-        BatchQueue queue = new BatchQueue(partition, settings.batchBytes(), this::builder);
+        BatchQueue queue = new BatchQueue(partition, settings.batchBytes(), builders::take);
         return new PartitionWriter(partition, queue, context);
-    }
-
-    private RecordBatchBuilder builder() {
-        RecordBatchBuilder spare = spareBuilders.poll();
-        return spare != null ? spare : new RecordBatchBuilder(settings.compression());
     }
 
     private TopicInfo topic(String name) {

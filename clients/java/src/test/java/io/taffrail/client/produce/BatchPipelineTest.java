@@ -24,7 +24,7 @@ class BatchPipelineTest {
         ProducerSettings settings = ProducerSettings.defaults().withIdempotent(false);
         BufferBudget budget = new BufferBudget(1000, Duration.ZERO);
         BatchQueue queue =
-                new BatchQueue(PARTITION, 1, () -> new RecordBatchBuilder(Compression.NONE));
+                new BatchQueue(PARTITION, 1, last -> new RecordBatchBuilder(Compression.NONE));
         WriterContext context =
                 new WriterContext(
                         settings,
