@@ -29,7 +29,7 @@ final class Bench implements AutoCloseable {
     private static final double WARM_JIT_SHARE = 0.1;
 
     private static final Duration WARM_UP_STEP = Duration.ofSeconds(5);
-    private static final Duration LONGEST_WARM_UP_PER_NODE = Duration.ofMinutes(1);
+    private static final Duration LONGEST_WARM_UP = Duration.ofMinutes(1);
 
     private final Product product;
     private final boolean slowDisk;
@@ -39,6 +39,7 @@ final class Bench implements AutoCloseable {
     private Path folder; // null before the start
     private double startMs;
     private int names;
+    private boolean cold = true;
 
     Bench(Product product, Workload.Suite suite) {
         this.slowDisk = suite.slowDisk;
@@ -127,10 +128,11 @@ final class Bench implements AutoCloseable {
 
     /**
      * Repeats work until the JIT compilers of nodes and client have finished with it. They share
-     * the cores with the work, so that can take minutes.
+     * the cores with the work, so the first time can take a minute for each node.
      */
     void warmUp(Callable<?> work) throws Exception {
-        long endNanos = System.nanoTime() + LONGEST_WARM_UP_PER_NODE.toNanos() * nodes.size();
+        long endNanos = System.nanoTime() + LONGEST_WARM_UP.toNanos() * (cold ? nodes.size() : 1);
+        cold = false;
         double share;
         do {
             share = jitShareDuring(work);
@@ -217,12 +219,14 @@ final class Bench implements AutoCloseable {
         return DiskWrites.to(folder);
     }
 
-    /** Returns the resident memory of all nodes. */
+    /** Returns the resident memory of the node that has most. */
     double rssMb() throws IOException {
         double kib = 0;
         for (Process node : nodes) {
             for (String line : Files.readAllLines(Path.of("/proc", "" + node.pid(), "status"))) {
-                kib += line.startsWith("VmRSS:") ? Long.parseLong(line.replaceAll("\\D", "")) : 0;
+                if (line.startsWith("VmRSS:")) {
+                    kib = Math.max(kib, Double.parseDouble(line.replaceAll("\\D", "")));
+                }
             }
         }
         return kib * 1024 / 1e6;

@@ -19,7 +19,7 @@ enum Figure {
     CORE_PERCENT("% of a core"),
     DISK_WRITES("disk writes/s of a node"),
     DISK_BYTES("bytes that a node writes for each byte"),
-    RSS_MB("RSS of brokers, MB");
+    RSS_MB("RSS of the largest node, MB");
 
     final String unit;
 
