@@ -18,6 +18,7 @@ final class IsrChange {
     private final ClusterMembers members;
     private final Set<Integer> ineligible = new TreeSet<>(); // until the metadata changes (P9)
     private PendingProposal pending; // null if there is none
+    private boolean outdated; // the metadata has changed since that proposal began
 
     IsrChange(ClusterMembers members) {
         this.members = members;
@@ -37,9 +38,10 @@ final class IsrChange {
 
     /**
      * Forgets which brokers were refused. Called when the metadata changed, because the controller
-     * may accept them now.
+     * may accept them now. That also holds for a refusal that is still in flight.
      */
     void forgetRefusals() {
+        outdated = true;
         ineligible.clear();
     }
 
@@ -60,6 +62,7 @@ final class IsrChange {
 
     /** Begins a new proposal. Must not be called while another one is pending. */
     void begin(PartitionEntry partition, Collection<Integer> isr, boolean recovered) {
+        outdated = false;
         pending = new PendingProposal(proposalOf(partition, isr, recovered));
     }
 
@@ -95,9 +98,10 @@ final class IsrChange {
         if (answer instanceof ProposalAnswer.Unknown) {
             pending.unknown(now);
         } else if (answer instanceof ProposalAnswer.Refused refused) {
-            ineligible.addAll(refused.ineligible());
-            if (refused.ineligible().isEmpty()) {
-                ineligible.addAll(pending.members()); // reason unknown: do not loop
+            if (!outdated) {
+                // A refusal without a reason counts for all members, so that it does not loop.
+                ineligible.addAll(
+                        refused.ineligible().isEmpty() ? pending.members() : refused.ineligible());
             }
             if (pending.refused(proposalOf(partition, partition.isr(), false), now)) {
                 pending = null;

@@ -260,6 +260,17 @@ class LeaderStateTest {
     }
 
     @Test
+    void aRefusalThatIsOlderThanTheMetadataKeepsNoReplicaOut() {
+        script.lead(List.of(1), 1, 10, 10).open(3, 10);
+        IsrProposal first = script.proposal().orElseThrow();
+        script.state().onBrokersChanged();
+        script.answered(first, new ProposalAnswer.Refused(List.of(3)));
+        IsrProposal second = script.proposal().orElseThrow();
+        script.answered(second, new ProposalAnswer.Refused(List.of(3)));
+        assertThat(script.proposal()).as("this refusal is of the present metadata").isEmpty();
+    }
+
+    @Test
     void aRefusalDoesNotAnswerAnEarlierAttempt() { // I7
         script.lead(List.of(1), 1, 10, 10).open(3, 10);
         IsrProposal first = script.proposal().orElseThrow();
