@@ -2,13 +2,16 @@
 package io.taffrail.simulation;
 
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.model.TopicPartition;
 import io.taffrail.testsupport.PowerCut;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -83,25 +86,51 @@ final class CopyHarm {
         }
         try {
             DiskCopy copy = broker.copyDisk();
+            Map<TopicPartition, Long> ends = new HashMap<>();
+            logs(broker).forEach(log -> ends.put(log.partition(), log.logEndOffset()));
             int life = broker.lives();
             cluster.world()
                     .scheduler()
                     .after(
                             chance.some(LONGEST_AGO),
-                            () -> setDiskBack(broker, life, copy, happened));
+                            () -> {
+                                if (broker.isReady()
+                                        && broker.lives() == life
+                                        && cluster.copies().areAllWhole()
+                                        && allCouldContradict(broker, ends)) {
+                                    setDiskBack(broker, copy, happened);
+                                }
+                            });
         } catch (IOException e) {
             cluster.world().note("no copy of the disk of " + broker + ": " + e.getMessage());
         }
     }
 
     /**
+     * Returns whether each other replica knows of a committed record that the copy lacks, if it
+     * lacks any. I6 does not protect records whose commit a follower has not learned yet.
+     *
+     * @param ends log ends in the copy
+     */
+    private boolean allCouldContradict(SimBroker old, Map<TopicPartition, Long> ends) {
+        return cluster.brokers().stream()
+                .filter(other -> other != old)
+                .flatMap(other -> logs(other).stream())
+                .allMatch(log -> couldContradict(log, ends.getOrDefault(log.partition(), 0L)));
+    }
+
+    private boolean couldContradict(PartitionLog log, long oldEnd) {
+        TopicPartition partition = log.partition();
+        return log.highWatermark() > oldEnd
+                || cluster.invariants().committedEnd(partition.topicId(), partition.partition())
+                        <= oldEnd;
+    }
+
+    /**
      * Sets the disk back. The other brokers first store their high watermarks, as they do from time
      * to time, so that they can prove that more was committed.
      */
-    private void setDiskBack(SimBroker broker, int life, DiskCopy copy, Runnable happened) {
-        if (!broker.isReady() || broker.lives() != life || !cluster.copies().areAllWhole()) {
-            return;
-        }
+    private void setDiskBack(SimBroker broker, DiskCopy copy, Runnable happened) {
         try {
             for (SimBroker each : cluster.brokers()) {
                 for (PartitionLog log : logs(each)) {
