@@ -48,7 +48,7 @@ public final class ReplicaLogs {
     private final Optional<Journal> journal;
     private final DataDirectory directory;
     private final MetadataVersion appliedAtStart;
-    private final Map<String, Long> cleanEndOffsets;
+    private final Optional<Map<String, Long>> cleanEndOffsets;
 
     /** Creates logs without a journal, whose limit of producers follows the heap. */
     ReplicaLogs(
@@ -87,11 +87,7 @@ public final class ReplicaLogs {
         this.directory = directory;
         this.appliedAtStart = directory.appliedMetadata();
         this.cleanEndOffsets =
-                directory
-                        .cleanMark()
-                        .filter(this::counts)
-                        .map(CleanMark::endOffsets)
-                        .orElse(Map.of());
+                directory.cleanMark().filter(this::counts).map(CleanMark::endOffsets);
     }
 
     /**
@@ -100,6 +96,11 @@ public final class ReplicaLogs {
      */
     private boolean counts(CleanMark mark) {
         return directory.brokerEpoch().equals(OptionalLong.of(mark.brokerEpoch()));
+    }
+
+    /** Returns the log ends of the last stop by directory name, or empty if it was not clean. */
+    Optional<Map<String, Long>> cleanEndOffsets() {
+        return cleanEndOffsets;
     }
 
     Clock clock() {
@@ -124,7 +125,7 @@ public final class ReplicaLogs {
      */
     PartitionLog open(TopicPartition partition, LogConfig config, LogListener listener)
             throws IOException {
-        Long cleanEnd = cleanEndOffsets.get(partition.directoryName());
+        Long cleanEnd = cleanEndOffsets.orElse(Map.of()).get(partition.directoryName());
         return PartitionLog.open(
                 new LogEnvironment(
                         files,

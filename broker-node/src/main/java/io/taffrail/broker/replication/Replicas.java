@@ -413,11 +413,18 @@ public final class Replicas {
 
     /**
      * Closes every log, in parallel. Returns the log ends by directory name, for the clean mark, or
-     * empty if a log could not be closed in order (P3).
+     * empty if a log could not be closed in order. A log that was never opened is only as clean as
+     * the last stop left it (P3).
      */
     public Optional<Map<String, Long>> close() {
         steps.awaitAll();
-        return LogClosing.close(openLogs(), environment.blocking());
+        if (!started && all().isEmpty()) {
+            return logs.cleanEndOffsets();
+        }
+        List<PartitionLog> open = openLogs();
+        boolean allWereOpened = started && open.size() == all().size();
+        return LogClosing.close(open, environment.blocking())
+                .filter(ends -> allWereOpened || logs.cleanEndOffsets().isPresent());
     }
 
     /** Releases the files of every log without writing to them. */

@@ -122,6 +122,38 @@ class ReplicasTest {
         start();
     }
 
+    /** P3: otherwise a start and a stop would hide a power failure from the controllers. */
+    @Test
+    void aStopBeforeTheLogsAreOpenIsNotCleanAfterAnUncleanOne() throws Exception {
+        replicas.applyImage(image(10, partition(0, 0), Map.of()));
+        restart(false);
+
+        assertThat(replicas.close()).isEmpty();
+    }
+
+    @Test
+    void aStopWithALogThatCouldNotBeOpenedIsNotCleanAfterAnUncleanOne() throws Exception {
+        replicas.applyImage(image(10, partition(0, 0), Map.of()));
+        restart(false);
+        Path checkpoint =
+                directory.logsDirectory().resolve(PARTITION.directoryName()).resolve("checkpoint");
+        Files.delete(checkpoint);
+        Files.createDirectories(checkpoint.resolve("obstacle"));
+        replicas.applyImage(image(20, partition(1, 1), Map.of()));
+
+        assertThat(replicas.counts().openingFailure()).isPresent();
+        assertThat(replicas.close()).isEmpty();
+    }
+
+    @Test
+    void aStopBeforeTheLogsAreOpenKeepsTheEndsOfTheCleanStopBefore() throws Exception {
+        replicas.applyImage(image(10, partition(0, 0), Map.of()));
+        assertThat(append("a", "b")).isEmpty();
+        restart(true);
+
+        assertThat(replicas.close()).contains(Map.of(PARTITION.directoryName(), 2L));
+    }
+
     @Test
     void leadsWhatTheMetadataGivesItAndKeepsItOverARestart() throws Exception {
         replicas.applyImage(image(10, partition(0, 0), Map.of()));
