@@ -59,7 +59,7 @@ final class PlantedBugsSimulationTest {
             case TOMBSTONES_WAIT_FOR_NOBODY -> 4;
             case LEADER_EPOCH_IGNORED -> 37;
             case MIN_ISR_OF_THE_MAXIMAL_ISR -> 2;
-            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 8;
+            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 34;
             case JOINS_BEFORE_IT_HAS_EVERYTHING -> 3;
             case NO_TRUNCATION -> 6;
             case NO_FSYNC_AFTER_RECOVERY -> 2;
