@@ -401,6 +401,14 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
         if (response.getTerm() < term) {
             return; // from a controller that is no longer active
         }
+        if (isOfAnotherRegistration(response)) {
+            refused.accept(
+                    ("broker %1$d was unregistered while it was running, and has registered again."
+                                    + " Restart this node to keep it in the cluster, or leave it stopped and run"
+                                    + " 'taffrail broker unregister %1$d' again")
+                            .formatted(identity.brokerId()));
+            return;
+        }
         term = response.getTerm();
         committedIndex = response.getCommitIndex();
         answers.incrementAndGet();
@@ -434,6 +442,16 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
             // The broker waits until it may stop or is unfenced, so it reports its state sooner.
             later(IMPATIENCE, this::beat);
         }
+    }
+
+    /**
+     * Returns whether the controllers took this process for a new broker. Its replicas and streams
+     * would keep the old epoch, which no leader accepts (P11).
+     */
+    private boolean isOfAnotherRegistration(SessionResponse response) {
+        return registered.isDone()
+                && !awaitsDirectory
+                && response.getBrokerEpoch() != directory.brokerEpoch().orElseThrow();
     }
 
     /**

@@ -28,6 +28,8 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +42,10 @@ class BrokerSessionTest {
     private final BlockingQueue<SessionRequest> heartbeats = new LinkedBlockingQueue<>();
     private final BlockingQueue<StreamObserver<SessionResponse>> ended =
             new LinkedBlockingQueue<>();
+    private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
+    private volatile long brokerEpoch = 1;
+    private Server controller;
+    private ControllerChannels channels;
     @TempDir Path folder;
 
     private final class Controller extends ControllerServiceGrpc.ControllerServiceImplBase {
@@ -55,7 +61,7 @@ class BrokerSessionTest {
                             SessionResponse.newBuilder()
                                     .setClusterId("c")
                                     .setTerm(1)
-                                    .setBrokerEpoch(1)
+                                    .setBrokerEpoch(brokerEpoch)
                                     .setFenced(true)
                                     .build());
                 }
@@ -71,20 +77,53 @@ class BrokerSessionTest {
         }
     }
 
-    /** Without heartbeats the broker is fenced, and would stay so until it is restarted. */
-    @Test
-    void goesOnAfterAHeartbeatThatFailed() throws Exception {
-        Server controller =
+    @BeforeEach
+    void start() throws Exception {
+        controller =
                 NettyServerBuilder.forAddress(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
                         .addService(new Controller())
                         .build()
                         .start();
-        ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
-        ControllerChannels channels =
+        channels =
                 new ControllerChannels(
                         Map.of(1, new HostPort("127.0.0.1", controller.getPort())),
                         new NettyChannelFactory());
+    }
+
+    @AfterEach
+    void stop() {
+        channels.close();
+        controller.shutdownNow();
+        executor.shutdownNow();
+    }
+
+    /** P11: under its old epoch it would count as alive, and no leader would let it follow. */
+    @Test
+    void endsIfItWasUnregisteredWhileItRanAndHasAnotherRegistrationNow() throws Exception {
+        CompletableFuture<String> death = new CompletableFuture<>();
+        try (DataDirectory directory =
+                        DataDirectory.open(new NioFileSystem(), folder.resolve("data"), 1);
+                BrokerSession session =
+                        TestSessions.of(
+                                directory,
+                                channels,
+                                () -> HEALTH,
+                                death::complete,
+                                executor,
+                                Duration.ofMillis(10))) {
+            assertThat(session.start().get(30, TimeUnit.SECONDS)).isEqualTo(1);
+
+            brokerEpoch = 9;
+
+            assertThat(death.get(30, TimeUnit.SECONDS)).contains("taffrail broker unregister 1");
+            assertThat(directory.brokerEpoch()).hasValue(1);
+        }
+    }
+
+    /** Without heartbeats the broker is fenced, and would stay so until it is restarted. */
+    @Test
+    void goesOnAfterAHeartbeatThatFailed() throws Exception {
         AtomicInteger failures = new AtomicInteger(3);
         try (DataDirectory directory =
                         DataDirectory.open(new NioFileSystem(), folder.resolve("data"), 1);
@@ -105,10 +144,6 @@ class BrokerSessionTest {
             assertThat(failures).hasNegativeValue();
 
             assertWaitsUntilTheControllerHasEndedTheSession(session);
-        } finally {
-            channels.close();
-            controller.shutdownNow();
-            executor.shutdownNow();
         }
     }
 

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Sessions of a broker for tests. */
@@ -22,6 +23,25 @@ final class TestSessions {
             DataDirectory directory,
             ControllerChannels channels,
             Supplier<BrokerSession.Health> health,
+            ScheduledExecutorService executor,
+            Duration heartbeatInterval) {
+        return of(
+                directory,
+                channels,
+                health,
+                refusal -> {
+                    throw new AssertionError(refusal);
+                },
+                executor,
+                heartbeatInterval);
+    }
+
+    /** Returns a session of broker 1 that is not started. */
+    static BrokerSession of(
+            DataDirectory directory,
+            ControllerChannels channels,
+            Supplier<BrokerSession.Health> health,
+            Consumer<String> refused,
             ScheduledExecutorService executor,
             Duration heartbeatInterval) {
         return new BrokerSession(
@@ -36,9 +56,7 @@ final class TestSessions {
                 channels,
                 new ClusterState(executor, OptionalInt::empty),
                 health,
-                refusal -> {
-                    throw new AssertionError(refusal);
-                },
+                refused,
                 executor,
                 heartbeatInterval);
     }
