@@ -27,15 +27,24 @@ final class SimCopies {
     private final List<FlippedBit> flipped = new ArrayList<>();
     private final Map<Integer, Long> lostUnder = new HashMap<>(); // broker id → broker epoch
     private final Set<Integer> setBack = new HashSet<>(); // broker ids
+    private int requestsForOneReplica; // for a min ISR of one, which may still take effect
 
     SimCopies(SimCluster cluster) {
         this.cluster = cluster;
     }
 
+    /** Notes a request for a min ISR of one. Returns what must run once it has succeeded. */
+    Runnable askingForMinIsrOfOne() {
+        requestsForOneReplica++;
+        return () -> requestsForOneReplica--;
+    }
+
     /** Returns whether every partition survives the loss of all copies on {@code broker}. */
     boolean canSpare(SimBroker broker) {
         MetadataImage image = cluster.image();
-        boolean[] spared = {image.topic(SimCluster.TOPIC).isPresent()};
+        boolean[] spared = {
+            image.topic(SimCluster.TOPIC).isPresent() && requestsForOneReplica == 0
+        };
         image.forEachPartition(
                 entry ->
                         spared[0] &=
@@ -133,7 +142,9 @@ final class SimCopies {
      * of one.
      */
     boolean areAllWhole() {
-        boolean[] whole = {cluster.image().topic(SimCluster.TOPIC).isPresent()};
+        boolean[] whole = {
+            cluster.image().topic(SimCluster.TOPIC).isPresent() && requestsForOneReplica == 0
+        };
         cluster.image()
                 .forEachPartition(
                         entry ->

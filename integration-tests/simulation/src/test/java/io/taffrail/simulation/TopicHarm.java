@@ -31,10 +31,14 @@ final class TopicHarm {
                         .setTopic(SimCluster.TOPIC)
                         .putConfigs("min.insync.replicas", "" + minIsr)
                         .build();
+        Runnable settled = minIsr == 1 ? cluster.copies().askingForMinIsrOfOne() : () -> {};
         admin.<AlterTopicConfigResponse>ask(
                 "a min ISR of " + minIsr,
                 stub -> stub.alterTopicConfig(request),
-                answer -> happened.run());
+                answer -> {
+                    settled.run();
+                    happened.run();
+                });
     }
 
     void addPartition(Runnable happened) {
