@@ -401,7 +401,11 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
         if (response.getTerm() < term) {
             return; // from a controller that is no longer active
         }
-        if (isOfAnotherRegistration(response)) {
+        boolean newEpoch =
+                registered.isDone()
+                        && response.getBrokerEpoch() != directory.brokerEpoch().orElseThrow();
+        if (newEpoch && !awaitsDirectory) {
+            // Replicas and streams would keep the old epoch, which no leader accepts (P11).
             refused.accept(
                     ("broker %1$d was unregistered while it was running, and has registered again."
                                     + " Restart this node to keep it in the cluster, or leave it stopped and run"
@@ -421,13 +425,10 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
             told.clear();
             LOG.info("connected to controller {}, which is active in term {}", controller, term);
         }
-        boolean returned =
-                awaitsDirectory
-                        && response.getBrokerEpoch() != directory.brokerEpoch().orElseThrow();
-        if ((returned || !registered.isDone()) && !store(response)) {
+        if ((newEpoch || !registered.isDone()) && !store(response)) {
             return;
         }
-        awaitsDirectory &= !returned;
+        awaitsDirectory &= !newEpoch;
         if (fenced && !response.getFenced()) {
             unfencedIndex = response.getCommitIndex();
         }
@@ -442,16 +443,6 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
             // The broker waits until it may stop or is unfenced, so it reports its state sooner.
             later(IMPATIENCE, this::beat);
         }
-    }
-
-    /**
-     * Returns whether the controllers took this process for a new broker. Its replicas and streams
-     * would keep the old epoch, which no leader accepts (P11).
-     */
-    private boolean isOfAnotherRegistration(SessionResponse response) {
-        return registered.isDone()
-                && !awaitsDirectory
-                && response.getBrokerEpoch() != directory.brokerEpoch().orElseThrow();
     }
 
     /**
