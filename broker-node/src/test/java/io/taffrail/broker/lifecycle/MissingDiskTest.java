@@ -10,21 +10,17 @@ import io.grpc.stub.StreamObserver;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.SessionRequest;
 import io.taffrail.api.internal.v1.SessionResponse;
-import io.taffrail.broker.metadata.ClusterState;
 import io.taffrail.broker.metadata.ControllerChannels;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.HostPort;
-import io.taffrail.model.cluster.ReplicaLimits;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -92,19 +88,11 @@ class MissingDiskTest {
                 new ControllerChannels(
                         Map.of(1, new HostPort("127.0.0.1", controller.getPort())),
                         new NettyChannelFactory());
-        directory = DataDirectory.open(new NioFileSystem(), folder.resolve("data"), 3);
+        directory = DataDirectory.open(new NioFileSystem(), folder.resolve("data"), 1);
         session =
-                new BrokerSession(
-                        new BrokerIdentity(
-                                3,
-                                UUID.randomUUID(),
-                                List.of(),
-                                Optional.empty(),
-                                "test",
-                                new ReplicaLimits(100, 100)),
+                TestSessions.of(
                         directory,
                         channels,
-                        new ClusterState(thread, OptionalInt::empty),
                         () ->
                                 new BrokerSession.Health(
                                         false, false, false, false, List.of(), List.of(), Set.of()),
