@@ -39,12 +39,14 @@ final class SimCopies {
         return () -> requestsForOneReplica--;
     }
 
+    private boolean mayHarmCopies() {
+        return cluster.image().topic(SimCluster.TOPIC).isPresent() && requestsForOneReplica == 0;
+    }
+
     /** Returns whether every partition survives the loss of all copies on {@code broker}. */
     boolean canSpare(SimBroker broker) {
         MetadataImage image = cluster.image();
-        boolean[] spared = {
-            image.topic(SimCluster.TOPIC).isPresent() && requestsForOneReplica == 0
-        };
+        boolean[] spared = {mayHarmCopies()};
         image.forEachPartition(
                 entry ->
                         spared[0] &=
@@ -142,9 +144,7 @@ final class SimCopies {
      * of one.
      */
     boolean areAllWhole() {
-        boolean[] whole = {
-            cluster.image().topic(SimCluster.TOPIC).isPresent() && requestsForOneReplica == 0
-        };
+        boolean[] whole = {mayHarmCopies()};
         cluster.image()
                 .forEachPartition(
                         entry ->
