@@ -21,13 +21,18 @@ final class Departures {
     /** Unanswered batches from which others wait. With fewer, the network is the limit. */
     private static final int IN_FLIGHT = 8;
 
-    /** Limit of that wait, because those batches may all belong to partitions that hang. */
+    /**
+     * Limit of that wait for a partition that has no batch in flight, because the unanswered ones
+     * may all belong to partitions that hang.
+     */
     private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
 
     /** Partition whose open batch waits. */
     interface Partition {
         /** Returns when the open batch was started, or empty if it has left as a full one. */
         OptionalLong openSinceNanos();
+
+        boolean hasUnanswered();
 
         void depart();
     }
@@ -90,8 +95,11 @@ final class Departures {
         scheduledNanos = OptionalLong.empty();
         long now = nanoTime.getAsLong();
         waiting.removeIf(partition -> partition.openSinceNanos().isEmpty());
+        boolean held = isHeld();
+        List<Partition> free =
+                waiting.stream().filter(partition -> !held || !partition.hasUnanswered()).toList();
         OptionalLong longest =
-                waiting.stream()
+                free.stream()
                         .mapToLong(partition -> now - partition.openSinceNanos().orElse(now))
                         .max();
         if (longest.isEmpty()) {
@@ -101,13 +109,12 @@ final class Departures {
         if (due - now > 0) {
             lookAt(due);
         } else {
-            depart(now);
+            depart(free, now);
         }
     }
 
-    private void depart(long now) {
-        List<Partition> leaving = List.copyOf(waiting);
-        waiting.clear();
+    private void depart(List<Partition> leaving, long now) {
+        leaving.forEach(waiting::remove);
         unanswered.addAll(Collections.nCopies(leaving.size(), now));
         while (unanswered.size() > IN_FLIGHT) {
             unanswered.remove();

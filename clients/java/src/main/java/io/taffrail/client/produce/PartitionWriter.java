@@ -107,6 +107,11 @@ final class PartitionWriter implements Departures.Partition {
     }
 
     @Override
+    public boolean hasUnanswered() {
+        return pipeline.oldestSentNanos().isPresent();
+    }
+
+    @Override
     public void depart() {
         if (opened && pipeline.sendableSinceNanos().isPresent()) {
             queue.seal();

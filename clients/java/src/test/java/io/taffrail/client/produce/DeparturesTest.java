@@ -30,6 +30,8 @@ class DeparturesTest {
         private final String name;
         private OptionalLong sinceNanos = OptionalLong.of(MILLISECONDS.toNanos(nowMs));
 
+        private boolean unanswered;
+
         Batch(String name) {
             this.name = name;
         }
@@ -37,6 +39,11 @@ class DeparturesTest {
         @Override
         public OptionalLong openSinceNanos() {
             return sinceNanos;
+        }
+
+        @Override
+        public boolean hasUnanswered() {
+            return unanswered;
         }
 
         @Override
@@ -122,6 +129,19 @@ class DeparturesTest {
         runUntil(1_000);
 
         assertThat(departed).containsExactly("c at 520", "d at 520", "e at 605", "f at 605");
+    }
+
+    @Test
+    void aSlowBrokerGetsNoFurtherSmallBatchesOfThePartitionsThatItOwesAnAnswer() {
+        departWithEightBatches();
+        startAt(20, "c").unanswered = true;
+        startAt(20, "d").unanswered = true;
+        startAt(21, "e");
+        runUntil(2_000);
+        departures.answered(MILLISECONDS.toNanos(521));
+        runUntil(3_000);
+
+        assertThat(departed).containsExactly("e at 521", "c at 2000", "d at 2000");
     }
 
     @Test
