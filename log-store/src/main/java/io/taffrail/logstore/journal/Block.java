@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.journal;
 
+import io.taffrail.logstore.files.Checksum;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 
 /**
  * Layout of a block of the journal. A block is one sector, which a disk writes whole or not at all.
@@ -18,8 +18,7 @@ import java.util.zip.CRC32C;
  * 16  496   payload, then zeros
  * </pre>
  *
- * All methods take a little-endian buffer, and the index at which the block begins. They may reset
- * its position.
+ * All methods take a little-endian buffer, and the index at which the block begins.
  */
 final class Block {
     static final int BYTES = 512;
@@ -76,11 +75,6 @@ final class Block {
     }
 
     private static int checksum(ByteBuffer buffer, int at) {
-        CRC32C crc = new CRC32C();
-        int limit = buffer.limit();
-        // A slice for each block would cost more than its checksum.
-        crc.update(buffer.limit(at + BYTES).position(at + NUMBER));
-        buffer.limit(limit).rewind();
-        return (int) crc.getValue();
+        return Checksum.of(buffer.slice(at + NUMBER, BYTES - NUMBER));
     }
 }
