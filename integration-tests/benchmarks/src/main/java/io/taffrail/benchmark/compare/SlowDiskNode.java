@@ -27,6 +27,9 @@ public final class SlowDiskNode {
                     "-XX:InlineSmallCode=1000",
                     "-XX:MaxInlineLevel=9",
                     "-XX:MaxTenuringThreshold=2",
+                    "-XX:InitialRAMPercentage=0.25",
+                    "-XX:GCTimeRatio=1",
+                    "-XX:MinHeapFreeRatio=30",
                     "-Dio.netty.leakDetection.level=disabled");
 
     private SlowDiskNode() {}
