@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class Keyed {
     /** Long enough for the buffers to fill, because the end of a round empties them. */
-    private static final Duration ROUND = Duration.ofSeconds(3);
+    private static final Duration ROUND = Duration.ofSeconds(5);
 
     private static final Duration SUSTAINED = Duration.ofMinutes(1);
 
