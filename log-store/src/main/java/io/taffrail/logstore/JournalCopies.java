@@ -38,6 +38,7 @@ final class JournalCopies implements Journal.Holder {
     private Segment segment; // active in the last round of fsync; null before the first
     private long durablePosition; // in that segment: end of the bytes that are durable
     private long coveredPosition; // the same, including pending copies
+    private boolean outrun; // appends came faster than copies, so rounds forced those again
     private long copiedEndOffset;
     private int releases;
 
@@ -96,6 +97,7 @@ final class JournalCopies implements Journal.Holder {
             durablePosition = 0;
             coveredPosition = 0;
         }
+        outrun &= active.summary().logBytes() - coveredPosition > JournalRecord.MAX_ENTRIES_BYTES;
         durablePosition = Math.max(durablePosition, position);
         coveredPosition = Math.max(coveredPosition, position);
     }
@@ -111,7 +113,11 @@ final class JournalCopies implements Journal.Holder {
         long end = active.summary().logBytes();
         long from;
         synchronized (this) {
-            if (active != segment || end - durablePosition > JournalRecord.MAX_ENTRIES_BYTES) {
+            if (active != segment || outrun) {
+                return;
+            }
+            if (end - durablePosition > JournalRecord.MAX_ENTRIES_BYTES) {
+                outrun = !pending.isEmpty();
                 return;
             }
             from = coveredPosition;

@@ -134,6 +134,29 @@ class JournalTest {
     }
 
     @Test
+    void aLogWithBurstsOfSmallAppendsStaysOutOfTheJournalUntilTheyEnd() throws IOException {
+        appendBurst();
+        forced.clear();
+
+        appendBurst();
+        acknowledge(logs.get(0), "first calm append");
+        assertThat(forced).containsOnly("00000000000000000000.log");
+        forced.clear();
+
+        acknowledge(logs.get(0), "second calm append");
+        assertThat(forced).containsExactly("journal");
+        cutPowerAndStart();
+        assertThat(logs.get(0).logEndOffset()).isEqualTo(1 + 2 * 10 + 2);
+    }
+
+    private void appendBurst() throws IOException {
+        for (int i = 0; i < 9; i++) {
+            var unused = append(logs.get(0), "x".repeat(20_000));
+        }
+        acknowledge(logs.get(0), "end of the burst");
+    }
+
+    @Test
     void aLogThatIsNeverIdleReturnsToTheJournal() throws IOException {
         PartitionLog log = logs.get(0);
         disk.onBeforeForce(
