@@ -371,6 +371,7 @@ class ProducerTest {
         Producer producer =
                 client.newProducer(
                         QUICK.withMaxBufferedBytes(10_000).withMaxBlock(Duration.ofMillis(100)));
+        client.newProducer(QUICK).partitionCount("t"); // maxBlock also limits the wait for metadata
         List<CompletableFuture<RecordMetadata>> held = new ArrayList<>();
         for (int n = 0; n < 9; n++) {
             held.add(producer.send(ProducerRecord.of("t", new byte[1000])));
