@@ -17,10 +17,14 @@ final class LogTail {
     /** Appends that are remembered. A reader that lacks more of them reads the file. */
     private static final int MAX_APPENDS = 64;
 
+    /** Appends without any reader after which no more are copied, until one comes. */
+    static final int MAX_UNREAD = 4 * MAX_APPENDS;
+
     private record Append(long baseOffset, long endOffset, long position, int bytes) {}
 
     private final TailBuffer buffer;
     private final Deque<Append> appends = new ArrayDeque<>(0); // guarded by this
+    private int unread; // guarded by this
 
     LogTail(TailBuffer buffer) {
         this.buffer = buffer;
@@ -32,9 +36,10 @@ final class LogTail {
         for (ByteBuffer part : entries) {
             bytes += part.remaining();
         }
-        if (bytes > TailBuffer.MAX_APPEND_BYTES) {
+        if (bytes > TailBuffer.MAX_APPEND_BYTES || unread == MAX_UNREAD) {
             return;
         }
+        unread++;
         if (appends.size() == MAX_APPENDS) {
             appends.remove();
         }
@@ -70,6 +75,7 @@ final class LogTail {
 
     /** Implements {@link PartitionLog#readRecent}. */
     synchronized Optional<RecentEntries> read(long fromOffset, long endOffset, int maxBytes) {
+        unread = 0;
         List<Append> run = new ArrayList<>();
         long nextOffset = fromOffset;
         int bytes = 0;

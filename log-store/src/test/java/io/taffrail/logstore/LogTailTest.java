@@ -79,6 +79,20 @@ class LogTailTest {
     }
 
     @Test
+    void copiesAppendsOnlyWhileSomeoneReadsThem() throws IOException {
+        int last = LogTail.MAX_UNREAD;
+        for (int offset = 0; offset <= last; offset++) {
+            log.appendAsLeader(batch("unread"), 0);
+        }
+        assertThat(log.readRecent(last, last + 1, ALL)).isEmpty();
+
+        log.appendAsLeader(batch("read"), 0);
+
+        assertThat(log.readRecent(last + 1, last + 2, ALL))
+                .contains(fromFile(last + 1, last + 2, ALL));
+    }
+
+    @Test
     void returnsNothingThatWasOverwritten() throws IOException {
         for (int i = 0; i < 40; i++) {
             log.appendAsLeader(batch(Integer.toString(i % 10).repeat(5_000 + 211 * i)), 0);
