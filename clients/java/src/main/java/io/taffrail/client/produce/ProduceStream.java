@@ -110,10 +110,14 @@ final class ProduceStream {
         return slot;
     }
 
-    /** Sends a frame, merged with those of the tasks that wait for the producer's thread. */
+    /**
+     * Sends a frame, merged with those of the tasks that wait for the producer's thread. The
+     * batches of a single partition stay apart, so that the broker writes one while the next
+     * arrives.
+     */
     private void sendSoon(ProduceFrame frame) {
         boolean isFirst = unsent.isEmpty();
-        unsent.send(frame, frame.bytes(), call.allowedPartsBytes());
+        unsent.send(frame, frame.bytes(), slots.size() > 1 ? call.allowedPartsBytes() : 0);
         if (isFirst && !unsent.isEmpty()) {
             turn.execute(unsent::flush);
         }
