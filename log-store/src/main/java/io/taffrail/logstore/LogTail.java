@@ -8,6 +8,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongSupplier;
 
 /**
  * Places of one log's newest appends in the {@link TailBuffer}. Thread-safe; its lock is never held
@@ -20,13 +21,21 @@ final class LogTail {
     /** Appends without any reader after which no more are copied, until one comes. */
     static final int MAX_UNREAD = 4 * MAX_APPENDS;
 
+    /**
+     * Uncommitted bytes from which appends are not copied. Such a log needs throughput, and its
+     * followers are served better by long runs from the file than by each append at once.
+     */
+    static final int MAX_BACKLOG_BYTES = 128 << 10;
+
     private record Append(long baseOffset, long endOffset, long position, int bytes) {}
 
     private final TailBuffer buffer;
+    private final LongSupplier highWatermark;
     private final Deque<Append> appends = new ArrayDeque<>(0); // guarded by this
     private int unread; // guarded by this
 
-    LogTail(TailBuffer buffer) {
+    LogTail(TailBuffer buffer, LongSupplier highWatermark) {
+        this.highWatermark = highWatermark;
         this.buffer = buffer;
     }
 
@@ -36,7 +45,11 @@ final class LogTail {
         for (ByteBuffer part : entries) {
             bytes += part.remaining();
         }
-        if (bytes > TailBuffer.MAX_APPEND_BYTES || unread == MAX_UNREAD) {
+        long recordBytes = bytes / Math.max(1, endOffset - baseOffset); // an estimate for all
+        long backlogBytes = (baseOffset - highWatermark.getAsLong()) * recordBytes;
+        if (bytes > TailBuffer.MAX_APPEND_BYTES
+                || unread == MAX_UNREAD
+                || backlogBytes > MAX_BACKLOG_BYTES) {
             return;
         }
         unread++;

@@ -152,7 +152,7 @@ public final class PartitionLog implements AutoCloseable {
                         recovered.report().logEndOffset());
         this.segments = new LogSegments(context, recovered.segments());
         this.epochs = recovered.epochs();
-        this.tail = environment.tail().map(LogTail::new);
+        this.tail = environment.tail().map(buffer -> new LogTail(buffer, claims::highWatermark));
         this.writer =
                 new LogWriter(
                         environment,

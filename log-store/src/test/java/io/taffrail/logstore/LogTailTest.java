@@ -93,9 +93,25 @@ class LogTailTest {
     }
 
     @Test
+    void copiesNoAppendsWhileMuchIsUncommitted() throws IOException {
+        String value = "x".repeat(10_000);
+        int last = LogTail.MAX_BACKLOG_BYTES / value.length() + 1;
+        for (int offset = 0; offset <= last; offset++) {
+            log.appendAsLeader(batch(value), 0);
+        }
+        assertThat(log.readRecent(last, last + 1, ALL)).isEmpty();
+
+        log.advanceHighWatermark(last);
+        log.appendAsLeader(batch(value), 0);
+
+        assertThat(log.readRecent(last + 1, last + 2, ALL)).isPresent();
+    }
+
+    @Test
     void returnsNothingThatWasOverwritten() throws IOException {
         for (int i = 0; i < 40; i++) {
             log.appendAsLeader(batch(Integer.toString(i % 10).repeat(5_000 + 211 * i)), 0);
+            log.advanceHighWatermark(i + 1);
             for (int offset = 0; offset <= i; offset++) {
                 assertThat(log.readRecent(offset, offset + 1, ALL))
                         .isIn(Optional.empty(), Optional.of(fromFile(offset, offset + 1, ALL)));
