@@ -52,6 +52,14 @@ final class Throughput {
         }
     }
 
+    /**
+     * Like {@link #produce}, for a load whose one sending thread competes with the JIT compilers.
+     */
+    Map<Figure, Double> produceWarm() throws Exception {
+        bench.warmUp(() -> figures(toNewTopic()));
+        return produce();
+    }
+
     private Map<Figure, Double> figures(Round round) throws IOException {
         Map<Figure, Double> figures = round.usage.per(round.records, load);
         latencies.takeAcknowledgements(figures);

@@ -101,7 +101,7 @@ enum Workload {
             case PRODUCE_16K, RF3_16K -> new Throughput(bench, Load.SMALL_BATCHES).produce();
             case PRODUCE_16K_FSYNC, RF3_16K_FSYNC ->
                     new Throughput(bench, Load.SMALL_BATCHES.withFsync()).produce();
-            case PRODUCE_100B -> new Throughput(bench, Load.SMALL_RECORDS).produce();
+            case PRODUCE_100B -> new Throughput(bench, Load.SMALL_RECORDS).produceWarm();
             case PRODUCE_ZSTD -> new Throughput(bench, Load.COMPRESSED).produce();
             case CONSUME -> new Throughput(bench, Load.BULK).consume(1);
             case CONSUME_100B -> new Throughput(bench, Load.SMALL_RECORDS).consume(1);
