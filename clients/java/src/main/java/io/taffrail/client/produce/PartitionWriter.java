@@ -152,7 +152,7 @@ final class PartitionWriter implements Departures.Partition {
      */
     void tick() {
         long now = context.turn().nowNanos();
-        if (slot != null && (!opened || pipeline.oldestSentNanos().isPresent())) {
+        if (slot != null && (!opened || hasUnanswered())) {
             onSilence(now - pipeline.oldestSentNanos().orElse(slotSinceNanos));
         }
         pump();
@@ -266,7 +266,7 @@ final class PartitionWriter implements Departures.Partition {
     private void moveToLeader(ProduceStream.Slot from) {
         long now = context.turn().nowNanos();
         boolean justMoved = moved && now - movedNanos < LEAST_NANOS_BETWEEN_MOVES;
-        if (slot != from || justMoved || pipeline.oldestSentNanos().isPresent()) {
+        if (slot != from || justMoved || hasUnanswered()) {
             return;
         }
         Route route = context.connection().metadata().route(partition);
