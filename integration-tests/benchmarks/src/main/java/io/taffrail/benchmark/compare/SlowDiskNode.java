@@ -27,7 +27,8 @@ public final class SlowDiskNode {
                     "-XX:InlineSmallCode=1000",
                     "-XX:MaxInlineLevel=9",
                     "-XX:MaxTenuringThreshold=2",
-                    "-XX:InitialRAMPercentage=0.25",
+                    "-XX:InitialRAMPercentage=1",
+                    "-XX:MaxHeapFreeRatio=90",
                     "-XX:GCTimeRatio=1",
                     "-XX:MinHeapFreeRatio=30",
                     "-Dio.netty.leakDetection.level=disabled");
