@@ -177,16 +177,45 @@ class JournalTest {
 
     @Test
     void theJournalIsReusedAndStaysWithinItsSize() throws IOException {
-        for (int round = 0; round < 3 * PAGES; round++) {
+        int rounds = 3 * PAGES + PAGES / 4; // to the end of the sixth checkpoint
+        for (int round = 0; round < rounds; round++) {
             appendToAll();
         }
 
-        assertThat(forced).filteredOn("journal"::equals).hasSize(3 * PAGES);
+        assertThat(forced).filteredOn("journal"::equals).hasSize(rounds);
         assertThat(forced).filteredOn(name -> name.endsWith(".log")).hasSize(6 * LOG_COUNT);
         assertThat(disk.size(JOURNAL)).isEqualTo(PAGES * PAGE);
         appendToAll();
         cutPowerAndStart();
-        requireAll(Outcome.CLEAN, 2 + 3 * PAGES);
+        requireAll(Outcome.CLEAN, 2 + rounds);
+    }
+
+    @Test
+    void aCheckpointIsSpreadOverAQuarterOfTheJournal() throws IOException {
+        List<Long> logsForcedInRound = new ArrayList<>();
+        for (int round = 0; round < PAGES * 3 / 4; round++) {
+            appendToAll(); // takes one page
+            logsForcedInRound.add(forced.stream().filter(name -> name.endsWith(".log")).count());
+            forced.clear();
+        }
+
+        assertThat(logsForcedInRound)
+                .containsExactly(0L, 0L, 0L, 0L, 0L, 0L, 0L, 1L, 2L, 3L, 2L, 2L);
+    }
+
+    @Test
+    void aJournalThatRunsOutOfSpaceEndsItsCheckpointAtOnce() throws IOException {
+        for (int round = 0; round < PAGES / 2; round++) {
+            appendToAll();
+        }
+        disk.failNext(
+                Operation.matching(Kind.WRITE, "journal"), new DiskFullException("no space", null));
+        acknowledge(logs.get(0), "forced by its own log");
+        forced.clear();
+
+        acknowledge(logs.get(0), "in the journal again");
+
+        assertThat(forced).containsExactly("journal");
     }
 
     @Test

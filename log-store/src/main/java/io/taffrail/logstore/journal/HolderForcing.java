@@ -1,55 +1,89 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.journal;
 
-import java.util.Collection;
-import java.util.Queue;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.stream.Stream;
 
-/** Forcing of the logs that have records in the journal, a few at a time. Thread-safe. */
+/**
+ * Forcing of the logs that have records in the journal, a share at a time. All at once would keep
+ * the disk busy for so long that every acknowledgement waits. Thread-safe; logs are called without
+ * this object's lock.
+ */
 final class HolderForcing {
     /** More would occupy the threads and the disk that the journal's own rounds need. */
     private static final int AT_A_TIME = 4;
 
-    private final Queue<Journal.Holder> waiting;
+    private final List<Journal.Holder> holders;
+    private final CompletableFuture<Void> done = new CompletableFuture<>();
 
-    private HolderForcing(Collection<Journal.Holder> holders) {
-        this.waiting = new ConcurrentLinkedQueue<>(holders);
+    // Numbers of logs, guarded by this
+    private int due;
+    private int started;
+    private int finished;
+
+    HolderForcing(List<Journal.Holder> holders) {
+        this.holders = holders;
+        if (holders.isEmpty()) {
+            done.complete(null);
+        }
+    }
+
+    List<Journal.Holder> holders() {
+        return holders;
     }
 
     /** Returns a future that completes when all logs are forced, and fails if one cannot be. */
-    static CompletableFuture<Void> force(Collection<Journal.Holder> holders) {
-        HolderForcing forcing = new HolderForcing(holders);
-        return CompletableFuture.allOf(
-                Stream.generate(forcing::lane)
-                        .limit(AT_A_TIME)
-                        .toArray(CompletableFuture<?>[]::new));
-    }
-
-    private CompletableFuture<Void> lane() {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        forceNext(done);
+    CompletableFuture<Void> done() {
         return done;
     }
 
-    /** Chains no futures, because thousands of logs would exhaust the stack. */
-    private void forceNext(CompletableFuture<Void> done) {
-        for (Journal.Holder next = waiting.poll(); next != null; next = waiting.poll()) {
-            CompletableFuture<Void> forced = next.force();
-            if (!forced.isDone() || forced.isCompletedExceptionally()) {
-                var unused =
-                        forced.whenComplete(
-                                (none, failure) -> {
-                                    if (failure == null) {
-                                        forceNext(done);
-                                    } else {
-                                        done.completeExceptionally(failure);
-                                    }
-                                });
-                return;
-            }
+    /** Starts to force a share of the logs, from 0 to 1, and at least one. Does not block. */
+    void forceUpTo(double share) {
+        synchronized (this) {
+            due =
+                    Math.max(
+                            due,
+                            (int)
+                                    Math.min(
+                                            holders.size(),
+                                            1 + Math.max(0, share) * holders.size()));
         }
-        done.complete(null);
+        forceDue();
+    }
+
+    /** Chains no futures, because thousands of logs would exhaust the stack. */
+    private void forceDue() {
+        for (var next = take(); next.isPresent(); next = take()) {
+            CompletableFuture<Void> forced = next.get().force();
+            boolean waits = !forced.isDone();
+            var unused =
+                    forced.whenComplete(
+                            (none, failure) -> {
+                                finish(failure);
+                                if (waits) {
+                                    forceDue();
+                                }
+                            });
+        }
+    }
+
+    private synchronized Optional<Journal.Holder> take() {
+        return started < due && started - finished < AT_A_TIME
+                ? Optional.of(holders.get(started++))
+                : Optional.empty();
+    }
+
+    private void finish(Throwable failure) {
+        if (failure != null) {
+            done.completeExceptionally(failure); // before the count lets another thread complete it
+        }
+        if (countFinished() == holders.size()) {
+            done.complete(null);
+        }
+    }
+
+    private synchronized int countFinished() {
+        return ++finished;
     }
 }

@@ -25,8 +25,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Journal of a data directory. A round writes the records that logs have added, and forces them
- * with one fsync. When half of the journal is used, a checkpoint forces the logs and frees their
- * blocks.
+ * with one fsync. When half of the journal is used, a checkpoint begins. It forces the logs while
+ * rounds fill the next quarter, and then frees their blocks.
  *
  * <p>The journal only saves fsyncs. While it is full, or after it has failed, it refuses records,
  * and the logs force their own segments. Thread-safe. Adding a record never waits for the disk.
@@ -36,6 +36,8 @@ public final class Journal {
 
     /** Limit of the records that wait for a round. A round has at most 65,535 blocks. */
     private static final int MAX_WAITING_BYTES = 8 << 20;
+
+    private static final HolderForcing NO_FORCING = new HolderForcing(List.of());
 
     /** Log that has records in the journal. */
     public interface Holder {
@@ -93,7 +95,7 @@ public final class Journal {
     private List<Request> waiting = new ArrayList<>();
     private int waitingBytes;
     private final Set<Holder> holders = new LinkedHashSet<>();
-    private List<Holder> inCheckpoint = List.of();
+    private HolderForcing forcing = NO_FORCING; // of the checkpoint that runs
     private long next; // first block of the next round
     private long durableEnd; // block after the last round that was forced
     private long forcedBytes;
@@ -290,6 +292,7 @@ public final class Journal {
             roundRuns = false;
         }
         flush();
+        paceCheckpoint();
         checkpointIfDue(); // a failed journal is emptied only after its last round
     }
 
@@ -373,21 +376,37 @@ public final class Journal {
     }
 
     private void checkpoint() {
-        List<Holder> forced;
+        HolderForcing begun;
         JournalStart moved;
         boolean stopped;
         synchronized (lock) {
-            forced = List.copyOf(holders);
-            inCheckpoint = forced;
+            begun = new HolderForcing(List.copyOf(holders));
+            forcing = begun;
             holders.clear();
             moved = new JournalStart(durableEnd, start.blocks(), forcedBytes);
             stopped = state != State.RUNNING && !roundRuns && waiting.isEmpty();
         }
         var unused =
-                HolderForcing.force(forced)
+                begun.done()
                         .whenCompleteAsync(
                                 (none, failure) -> finishCheckpoint(moved, stopped, failure),
                                 executor);
+        paceCheckpoint();
+    }
+
+    /**
+     * Lets the checkpoint force its logs in step with the rounds: all of them by the time that
+     * three quarters are used, or at once if no more rounds come. The caller holds no lock.
+     */
+    private void paceCheckpoint() {
+        HolderForcing paced;
+        double share;
+        synchronized (lock) {
+            paced = forcing;
+            double used = (double) (durableEnd - start.first()) / start.blocks();
+            share = state == State.RUNNING ? 4 * (used - 0.5) : 1;
+        }
+        paced.forceUpTo(share);
     }
 
     private void finishCheckpoint(JournalStart moved, boolean stopped, Throwable failure) {
@@ -405,7 +424,7 @@ public final class Journal {
         }
         synchronized (lock) {
             checkpointRuns = false;
-            inCheckpoint = List.of();
+            forcing = NO_FORCING;
         }
         if (freed) {
             checkpointIfDue();
@@ -453,7 +472,7 @@ public final class Journal {
             synchronized (lock) {
                 usable = state != State.NEW && state != State.KEPT && state != State.CLOSED;
                 state = State.CLOSED;
-                remaining = Stream.concat(inCheckpoint.stream(), holders.stream()).toList();
+                remaining = Stream.concat(forcing.holders().stream(), holders.stream()).toList();
                 last = start;
             }
             try {
