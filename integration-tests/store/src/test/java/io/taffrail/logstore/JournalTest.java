@@ -17,6 +17,7 @@ import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,7 +48,11 @@ class JournalTest {
     }
 
     private void start() throws IOException {
-        node = new JournaledNode(disk, PAGES * PAGE);
+        start(PAGES * PAGE);
+    }
+
+    private void start(int journalBytes) throws IOException {
+        node = new JournaledNode(disk, journalBytes);
         logs.clear();
         for (int i = 0; i < LOG_COUNT; i++) {
             logs.add(open(i));
@@ -201,6 +206,26 @@ class JournalTest {
 
         assertThat(logsForcedInRound)
                 .containsExactly(0L, 0L, 0L, 0L, 0L, 0L, 0L, 1L, 2L, 3L, 2L, 2L);
+    }
+
+    @Test
+    void logsAreForcedInTurnLongBeforeACheckpoint() throws IOException {
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        start(64 << 20);
+        appendToAll();
+        List<Path> segments = new ArrayList<>();
+        disk.onBeforeForce(
+                path -> {
+                    if (path.toString().endsWith(".log")) {
+                        segments.add(path);
+                    }
+                });
+
+        for (int round = 0; round < 3 * (512 << 10) / PAGE; round++) {
+            appendToAll();
+        }
+
+        assertThat(segments).hasSize(3).doesNotHaveDuplicates();
     }
 
     @Test

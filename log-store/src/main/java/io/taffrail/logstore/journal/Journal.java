@@ -37,6 +37,10 @@ public final class Journal {
     /** Limit of the records that wait for a round. A round has at most 65,535 blocks. */
     private static final int MAX_WAITING_BYTES = 8 << 20;
 
+    // Least distance between two logs that are forced early, so that this adds few fsyncs.
+    private static final int EARLY_FORCE_BLOCKS = (512 << 10) / Block.BYTES;
+    private static final int EARLY_FORCE_ROUNDS = 8;
+
     private static final HolderForcing NO_FORCING = new HolderForcing(List.of());
 
     /** Log that has records in the journal. */
@@ -99,6 +103,8 @@ public final class Journal {
     private long next; // first block of the next round
     private long durableEnd; // block after the last round that was forced
     private long forcedBytes;
+    private long blocksSinceEarlyForce;
+    private long roundsSinceEarlyForce;
     private boolean roundRuns;
     private boolean checkpointRuns;
     private boolean emptied; // no record was added since the files were emptied
@@ -292,6 +298,7 @@ public final class Journal {
             roundRuns = false;
         }
         flush();
+        forceOneEarly();
         paceCheckpoint();
         checkpointIfDue(); // a failed journal is emptied only after its last round
     }
@@ -316,6 +323,8 @@ public final class Journal {
         }
         synchronized (lock) {
             durableEnd = end;
+            blocksSinceEarlyForce += end - first;
+            roundsSinceEarlyForce++;
             boolean wrapped = ring.positionOf(end) <= ring.positionOf(first);
             long reached = wrapped ? (long) ring.blocks() * Block.BYTES : ring.positionOf(end);
             forcedBytes = Math.max(forcedBytes, reached);
@@ -358,6 +367,27 @@ public final class Journal {
     }
 
     // Checkpoints
+
+    /**
+     * Forces the logs in turn, one every few rounds, so that few of their pages are dirty. The
+     * kernel writes such pages back in one burst, and rounds wait behind it.
+     */
+    private void forceOneEarly() {
+        Holder oldest;
+        synchronized (lock) {
+            if (blocksSinceEarlyForce < EARLY_FORCE_BLOCKS
+                    || roundsSinceEarlyForce < EARLY_FORCE_ROUNDS
+                    || holders.isEmpty()) {
+                return;
+            }
+            blocksSinceEarlyForce = 0;
+            roundsSinceEarlyForce = 0;
+            oldest = holders.iterator().next();
+            holders.remove(oldest);
+            holders.add(oldest); // it stays a holder, so that the checkpoint sees a failure
+        }
+        var unused = oldest.force();
+    }
 
     private void checkpointIfDue() {
         synchronized (lock) {
