@@ -53,19 +53,19 @@ final class PlantedBugsSimulationTest {
      */
     private static long knownSeed(PlantedBug bug) {
         return switch (bug) {
-            case STALE_ACKNOWLEDGEMENT -> 26;
+            case STALE_ACKNOWLEDGEMENT -> 77;
             case DUPLICATE_ANSWERED_EARLY -> 2;
             case TORN_TAIL_TAKEN_FOR_HARMLESS -> 13;
-            case TOMBSTONES_WAIT_FOR_NOBODY -> 4;
-            case LEADER_EPOCH_IGNORED -> 37;
+            case TOMBSTONES_WAIT_FOR_NOBODY -> 14;
             case MIN_ISR_OF_THE_MAXIMAL_ISR -> 2;
-            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 34;
-            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 3;
-            case NO_TRUNCATION -> 6;
-            case NO_FSYNC_AFTER_RECOVERY -> 2;
-            case COMMITTED_RECORDS_TRUNCATED -> 68;
-            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> 3;
+            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 3;
+            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 4;
+            case NO_FSYNC_AFTER_RECOVERY -> 12;
+            case COMMITTED_RECORDS_TRUNCATED -> 35;
+            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> 26;
             case ACKNOWLEDGED_BEFORE_FSYNC -> 2;
+            case BROKER_EPOCH_IGNORED -> 41;
+            case ISR_RACES_WITH_MIN_ISR -> 4;
             default -> 1;
         };
     }
