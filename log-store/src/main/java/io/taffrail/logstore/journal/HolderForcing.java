@@ -40,14 +40,9 @@ final class HolderForcing {
 
     /** Starts to force a share of the logs, from 0 to 1, and at least one. Does not block. */
     void forceUpTo(double share) {
+        int count = (int) Math.min(holders.size(), 1 + Math.max(0, share) * holders.size());
         synchronized (this) {
-            due =
-                    Math.max(
-                            due,
-                            (int)
-                                    Math.min(
-                                            holders.size(),
-                                            1 + Math.max(0, share) * holders.size()));
+            due = Math.max(due, count);
         }
         forceDue();
     }

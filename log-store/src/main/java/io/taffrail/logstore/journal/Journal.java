@@ -426,7 +426,7 @@ public final class Journal {
 
     /**
      * Lets the checkpoint force its logs in step with the rounds: all of them by the time that
-     * three quarters are used, or at once if no more rounds come. The caller holds no lock.
+     * three quarters are used, or at once if the journal has stopped. The caller holds no lock.
      */
     private void paceCheckpoint() {
         HolderForcing paced;
