@@ -178,6 +178,7 @@ class ProduceSlotsTest {
         for (int i = 0; i < 7; i++) {
             client.records(1, "r" + i);
         }
+        client.open(2, 0).opened(2); // so the broker has received all seven
         Waiting.until(() -> leader.logEndOffset() == 5);
         leader.releaseCommits();
         for (int i = 0; i < 5; i++) {
