@@ -34,6 +34,10 @@ public final class StatusTranslator {
     /** Domain of every {@code ErrorInfo}. */
     public static final String DOMAIN = "taffrail.io";
 
+    /** Trailer with the reason as text, for clients that cannot decode the details. */
+    public static final Metadata.Key<String> REASON =
+            Metadata.Key.of("taffrail-reason", Metadata.ASCII_STRING_MARSHALLER);
+
     /** Maximum size of an encoded {@code google.rpc.Status}. */
     public static final int MAX_STATUS_BYTES = 1024;
 
@@ -61,14 +65,23 @@ public final class StatusTranslator {
     public static StatusRuntimeException toException(LogFailure failure) {
         Status status = toStatus(failure);
         if (failure.error().code() != LogError.CanonicalCode.FAILED_PRECONDITION) {
-            return StatusProto.toStatusRuntimeException(status);
+            return toException(status);
         }
         int bytesLeft = MAX_STATUS_BYTES - status.getSerializedSize() - LENGTH_OVERHEAD_BYTES;
         int messageBytes = status.getMessageBytes().size() + Math.max(0, bytesLeft);
-        return StatusProto.toStatusRuntimeException(
+        return toException(
                 status.toBuilder()
                         .setMessage(BoundedText.cut(message(failure), messageBytes))
                         .build());
+    }
+
+    /** Returns the exception that ends a call with this status, which may be from another node. */
+    public static StatusRuntimeException toException(Status status) {
+        Metadata trailers = new Metadata();
+        detail(status, ErrorInfo.class)
+                .filter(info -> info.getDomain().equals(DOMAIN))
+                .ifPresent(info -> trailers.put(REASON, info.getReason()));
+        return StatusProto.toStatusRuntimeException(status, trailers);
     }
 
     /**

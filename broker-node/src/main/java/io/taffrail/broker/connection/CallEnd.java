@@ -5,7 +5,7 @@ import com.google.rpc.Status;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.StatusProto;
+import io.taffrail.api.StatusTranslator;
 
 /** Methods that end calls with the details of their status, which are sent in the trailers. */
 public final class CallEnd {
@@ -16,7 +16,7 @@ public final class CallEnd {
         if (why.getCode() == io.grpc.Status.Code.OK.value()) {
             call.close(io.grpc.Status.OK, new Metadata());
         } else {
-            with(call, StatusProto.toStatusRuntimeException(why));
+            with(call, StatusTranslator.toException(why));
         }
     }
 

@@ -2,7 +2,6 @@
 package io.taffrail.broker.fetch;
 
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.StatusProto;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
@@ -151,7 +150,6 @@ final class ListOffsetsCall {
     }
 
     private static StatusRuntimeException failure(Throwable thrown) {
-        return StatusProto.toStatusRuntimeException(
-                StreamFailure.of(thrown, "a ListOffsets call", LOG));
+        return StatusTranslator.toException(StreamFailure.of(thrown, "a ListOffsets call", LOG));
     }
 }

@@ -4,7 +4,6 @@ package io.taffrail.broker.fetch;
 import com.google.rpc.Status;
 import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.protobuf.StatusProto;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ConsumedRecord;
@@ -319,6 +318,6 @@ final class ReadCall {
 
     private void fail(Status why) {
         release();
-        observer.onError(StatusProto.toStatusRuntimeException(why));
+        observer.onError(StatusTranslator.toException(why));
     }
 }

@@ -5,7 +5,6 @@ import com.google.rpc.Status;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusRuntimeException;
-import io.grpc.protobuf.StatusProto;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.connection.CallEnd;
 import io.taffrail.broker.stream.StreamFailure;
@@ -87,7 +86,7 @@ final class UnaryAnswer<T> {
 
     void reject(Status why) {
         observer.failed(StatusTranslator.reason(why));
-        fail(StatusProto.toStatusRuntimeException(why));
+        fail(StatusTranslator.toException(why));
     }
 
     /**

@@ -11,14 +11,18 @@ import com.google.rpc.BadRequest;
 import com.google.rpc.ErrorInfo;
 import com.google.rpc.RetryInfo;
 import com.google.rpc.Status;
+import io.grpc.Metadata;
 import io.grpc.protobuf.StatusProto;
 import io.taffrail.model.LogError;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Error that a client received. Tests compare it with its row in the table of errors. */
 final class ErrorAnswer {
     private static final int MAX_BYTES = 1024;
+    private static final Metadata.Key<String> REASON =
+            Metadata.Key.of("taffrail-reason", Metadata.ASCII_STRING_MARSHALLER);
 
     private final Status status;
 
@@ -32,7 +36,15 @@ final class ErrorAnswer {
         if (status == null) {
             throw new AssertionError("not the end of a call", thrown);
         }
-        return new ErrorAnswer(status);
+        ErrorAnswer answer = new ErrorAnswer(status);
+        Metadata trailers = io.grpc.Status.trailersFromThrowable(thrown);
+        assertThat(Optional.ofNullable(trailers.get(REASON)))
+                .as("the text trailer of %s", status)
+                .isEqualTo(
+                        answer.details(ErrorInfo.class).stream()
+                                .findFirst()
+                                .map(ErrorInfo::getReason));
+        return answer;
     }
 
     /** Returns the error that ended a slot. */
