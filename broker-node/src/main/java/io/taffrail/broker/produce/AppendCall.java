@@ -6,7 +6,6 @@ import io.grpc.Deadline;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AppendResponse;
 import io.taffrail.api.v1.ProduceRequest;
-import io.taffrail.api.v1.RecordPlace;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.forward.ForwardOutcome;
 import io.taffrail.broker.forward.ForwardedAck;
@@ -21,9 +20,9 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.cluster.TopicImage;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -77,13 +76,21 @@ final class AppendCall {
     }
 
     void run(List<AppendShare> shares) {
-        List<CompletableFuture<ShareOutcome>> outcomes = new ArrayList<>();
+        List<CompletableFuture<ShareResult>> results = new ArrayList<>();
         for (AppendShare share : shares) {
-            outcomes.add(append(share, share.query()).exceptionally(AppendCall::failed));
+            results.add(
+                    append(share, share.query())
+                            .exceptionally(AppendCall::failed)
+                            .thenApply(share::with));
         }
         var unused =
-                CompletableFuture.allOf(outcomes.toArray(CompletableFuture[]::new))
-                        .thenRun(() -> conclude(shares, outcomes))
+                CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+                        .thenRun(
+                                () ->
+                                        conclude(
+                                                results.stream()
+                                                        .map(CompletableFuture::join)
+                                                        .toList()))
                         .exceptionally(
                                 thrown -> {
                                     answer.reject(thrown);
@@ -251,63 +258,41 @@ final class AppendCall {
 
     // The answer
 
-    private void conclude(
-            List<AppendShare> shares, List<CompletableFuture<ShareOutcome>> outcomes) {
-        Optional<Status> firstError = errorIfNoneWasAppended(shares, outcomes);
-        if (firstError.isPresent()) {
-            answer.reject(firstError.get());
+    private void conclude(List<ShareResult> results) {
+        if (results.stream().allMatch(ShareResult::isFailed)) {
+            answer.reject(errorOfFirstRecord(results));
             return;
         }
-        List<RecordPlace> places =
-                new ArrayList<>(
-                        Collections.nCopies(
-                                terms.request().getRecordsCount(),
-                                RecordPlace.getDefaultInstance()));
-        int failedCount = 0;
-        for (int i = 0; i < shares.size(); i++) {
-            AppendShare share = shares.get(i);
-            ShareOutcome outcome = outcomes.get(i).join();
-            observe(share, outcome);
-            List<Integer> indexes = share.records();
-            List<RecordPlace> found =
-                    ShareOutcome.places(outcome, share.query().partition(), indexes.size());
-            for (int at = 0; at < indexes.size(); at++) {
-                places.set(indexes.get(at), found.get(at));
-            }
-            failedCount += outcome instanceof ShareOutcome.Failed ? indexes.size() : 0;
-        }
-        if (failedCount > 0) {
-            ShareOutcome.shortenErrors(places);
-        }
-        answer.give(
-                AppendResponse.newBuilder()
-                        .addAllPlaces(places)
-                        .setFailedCount(failedCount)
-                        .build());
+        results.forEach(this::observe);
+        AppendResponse.Builder response = AppendResponses.of(terms, results);
+        terms.cursor()
+                .map(cursor -> response.getFailedCount() == 0 ? after(cursor, results) : cursor)
+                .map(AppendCursor::encode)
+                .ifPresent(response::setCursor);
+        answer.give(response.build());
     }
 
-    /** Returns the error of the first record if all records failed. */
-    private static Optional<Status> errorIfNoneWasAppended(
-            List<AppendShare> shares, List<CompletableFuture<ShareOutcome>> outcomes) {
-        Optional<Status> first = Optional.empty();
-        for (int i = 0; i < shares.size(); i++) {
-            if (!(outcomes.get(i).join() instanceof ShareOutcome.Failed failed)) {
-                return Optional.empty();
-            }
-            if (shares.get(i).records().get(0) == 0) {
-                first = Optional.of(failed.why());
-            }
-        }
-        return first;
+    private AppendCursor after(AppendCursor cursor, List<ShareResult> results) {
+        Optional<TopicImage> topic = services.cluster().image().topic(cursor.topicId());
+        return cursor.after(results, topic.map(known -> known.partitions().size()).orElse(0));
     }
 
-    private void observe(AppendShare share, ShareOutcome outcome) {
-        if (outcome instanceof ShareOutcome.Failed failed) {
+    private static Status errorOfFirstRecord(List<ShareResult> results) {
+        ShareResult first =
+                results.stream()
+                        .filter(result -> result.records().get(0) == 0)
+                        .findFirst()
+                        .orElseThrow();
+        return ((ShareOutcome.Failed) first.outcome()).why();
+    }
+
+    private void observe(ShareResult result) {
+        if (result.outcome() instanceof ShareOutcome.Failed failed) {
             services.observer().failed(StatusTranslator.reason(failed.why()));
         } else {
             services.observer()
                     .acknowledged(
-                            share.records().size(), services.clock().nanoTime() - receivedNanos);
+                            result.records().size(), services.clock().nanoTime() - receivedNanos);
         }
     }
 }

@@ -8,18 +8,12 @@ import io.grpc.ServerCall;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.AppendResponse;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.api.v1.NewRecord;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.broker.trace.TraceContext;
-import io.taffrail.model.LogError;
-import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.cluster.TopicImage;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
@@ -45,31 +39,31 @@ final class AppendHandler {
         return UnaryCall.start(
                 call,
                 answer,
-                message ->
+                message -> {
+                    try {
+                        AppendTerms terms = AppendTerms.of(message.value());
                         answer.afterCheck(
-                                ids.refusal(message.value().getProducerId()),
-                                () -> handle(message, answer, deadline, trace)));
+                                ids.refusal(terms.producerId()),
+                                () -> handle(terms, message.bytes(), answer, deadline, trace));
+                    } catch (RefusedException e) {
+                        answer.reject(StatusTranslator.toStatus(e.failure()));
+                    }
+                });
     }
 
     private void handle(
-            Inbound.Message<AppendRequest> message,
+            AppendTerms terms,
+            int bytes,
             UnaryAnswer<AppendResponse> answer,
             Deadline deadline,
             TraceContext trace) {
-        AppendTerms terms;
-        try {
-            terms = AppendTerms.of(message.value());
-        } catch (RefusedException e) {
-            answer.reject(StatusTranslator.toStatus(e.failure()));
-            return;
-        }
-        services.observer().received(message.bytes());
-        boolean large = message.bytes() >= services.limits().largeRequestBytes();
+        services.observer().received(bytes);
+        boolean large = bytes >= services.limits().largeRequestBytes();
         Executor executor = large ? services.worker() : Runnable::run;
         AppendCall call =
                 new AppendCall(services, writes, terms, answer, deadline, trace, executor);
         var unused =
-                shares(message.value(), answer, executor)
+                shares(terms, answer, executor)
                         .thenAccept(call::run)
                         .exceptionally(
                                 thrown -> {
@@ -83,60 +77,22 @@ final class AppendHandler {
      * not exist.
      */
     private CompletableFuture<List<AppendShare>> shares(
-            AppendRequest request, UnaryAnswer<?> answer, Executor executor) {
+            AppendTerms terms, UnaryAnswer<?> answer, Executor executor) {
+        AppendRequest request = terms.request();
+        List<NewRecord> records = request.getRecordsList();
         if (request.hasPartition()) {
-            return CompletableFuture.completedFuture(List.of(everything(request)));
+            List<Integer> all = IntStream.range(0, records.size()).boxed().toList();
+            return CompletableFuture.completedFuture(List.of(new AppendShare(terms.query(), all)));
         }
-        Optional<TopicImage> topic = topic(request.getTopic());
-        if (topic.isPresent()) {
-            return CompletableFuture.supplyAsync(() -> route(topic.get(), request), executor);
+        if (terms.cursor().isPresent()) {
+            AppendCursor cursor = terms.cursor().get();
+            PartitionQuery last = cursor.query(request.getTopic(), cursor.partitionCount() - 1);
+            return TopicLookup.find(services, last, answer)
+                    .thenApplyAsync(topic -> RecordRouter.route(topic, records, cursor), executor);
         }
-        // The topic may be newer than this broker's metadata. Looking for a partition waits for
-        // newer metadata.
-        PartitionQuery first = query(request.getTopic(), 0, OptionalInt.empty());
-        return answer.unlessCancelled(
-                        services.partitions().find(first), PartitionLookup.Failed::new)
-                .thenApplyAsync(lookup -> routeAfter(lookup, request), executor);
-    }
-
-    private static AppendShare everything(AppendRequest request) {
-        return new AppendShare(
-                query(request.getTopic(), request.getPartition(), leaderEpoch(request)),
-                IntStream.range(0, request.getRecordsCount()).boxed().toList());
-    }
-
-    private static OptionalInt leaderEpoch(AppendRequest request) {
-        return request.hasLeaderEpoch()
-                ? OptionalInt.of(request.getLeaderEpoch())
-                : OptionalInt.empty();
-    }
-
-    private static PartitionQuery query(String topic, int partition, OptionalInt leaderEpoch) {
-        return new PartitionQuery(topic, partition, Optional.empty(), leaderEpoch);
-    }
-
-    private Optional<TopicImage> topic(String name) {
-        return services.cluster()
-                .image()
-                .topic(name)
-                .filter(topic -> !topic.partitions().isEmpty());
-    }
-
-    private List<AppendShare> route(TopicImage topic, AppendRequest request) {
-        return RecordRouter.route(topic, request.getRecordsList(), keylessTurn.getAndIncrement());
-    }
-
-    private List<AppendShare> routeAfter(PartitionLookup lookup, AppendRequest request) {
-        Optional<TopicImage> topic = topic(request.getTopic());
-        if (topic.isEmpty()) {
-            throw new CompletionException(new RefusedException(unknown(lookup)));
-        }
-        return route(topic.get(), request);
-    }
-
-    private static LogFailure unknown(PartitionLookup lookup) {
-        return lookup instanceof PartitionLookup.Failed failed
-                ? failed.failure()
-                : LogFailure.of(LogError.UNKNOWN_TOPIC, "the topic does not exist");
+        return TopicLookup.find(services, request.getTopic(), answer)
+                .thenApplyAsync(
+                        topic -> RecordRouter.route(topic, records, keylessTurn.getAndIncrement()),
+                        executor);
     }
 }

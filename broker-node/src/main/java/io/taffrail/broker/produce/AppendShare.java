@@ -20,8 +20,12 @@ record AppendShare(PartitionQuery query, List<Integer> records) {
                 terms.request().getRecordsList(),
                 records::get,
                 records.size(),
-                terms.producer(),
+                terms.producer(query.partition()),
                 terms.expectedBaseOffset().isPresent(),
                 nowMs);
+    }
+
+    ShareResult with(ShareOutcome outcome) {
+        return new ShareResult(query.partition(), records, outcome);
     }
 }

@@ -2,12 +2,15 @@
 package io.taffrail.broker.produce;
 
 import io.taffrail.api.v1.AppendRequest;
+import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.model.Acks;
 import io.taffrail.model.RefusedException;
+import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /** Append request that passed all checks that need no log. */
-record AppendTerms(AppendRequest request, Acks acks) {
+record AppendTerms(AppendRequest request, Acks acks, Optional<AppendCursor> cursor) {
     /** Checks a request. */
     static AppendTerms of(AppendRequest request) throws RefusedException {
         RequestRules.requireTopicName("topic", request.getTopic());
@@ -25,7 +28,18 @@ record AppendTerms(AppendRequest request, Acks acks) {
                     "must be set together with producer_id, expected_base_offset or leader_epoch");
         }
         requireNotNegative("leader_epoch", request.getLeaderEpoch());
-        return new AppendTerms(request, acks);
+        return new AppendTerms(request, acks, cursor(request));
+    }
+
+    private static Optional<AppendCursor> cursor(AppendRequest request) throws RefusedException {
+        if (!request.hasCursor()) {
+            return Optional.empty();
+        }
+        if (request.getProducerId() != 0 || request.hasLeaderEpoch()) {
+            throw RefusedException.invalidArgument(
+                    "cursor", "must not be set together with producer_id or leader_epoch");
+        }
+        return Optional.of(AppendCursor.decode(request.getCursor()));
     }
 
     private static void requireProducer(AppendRequest request) throws RefusedException {
@@ -54,9 +68,30 @@ record AppendTerms(AppendRequest request, Acks acks) {
                 : OptionalLong.empty();
     }
 
-    /** Returns the producer, and the sequence of the first record. */
-    ProducerSequence producer() {
+    long producerId() {
+        return cursor.map(AppendCursor::producerId).orElse(request.getProducerId());
+    }
+
+    /** Returns the producer, and the sequence of the first record for a partition. */
+    ProducerSequence producer(int partition) {
+        if (cursor.isPresent()) {
+            return cursor.get().producer(partition);
+        }
         return new ProducerSequence(
                 request.getProducerId(), request.getProducerEpoch(), request.getBaseSequence());
+    }
+
+    /** Returns the query for the partition that the request names. */
+    PartitionQuery query() {
+        if (cursor.isPresent()) {
+            return cursor.get().query(request.getTopic(), request.getPartition());
+        }
+        return new PartitionQuery(
+                request.getTopic(),
+                request.getPartition(),
+                Optional.empty(),
+                request.hasLeaderEpoch()
+                        ? OptionalInt.of(request.getLeaderEpoch())
+                        : OptionalInt.empty());
     }
 }

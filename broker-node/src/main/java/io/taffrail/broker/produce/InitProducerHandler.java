@@ -6,6 +6,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.InitProducerRequest;
 import io.taffrail.api.v1.InitProducerResponse;
 import io.taffrail.model.RefusedException;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Handler of InitProducer. Returns a new producer id, or the next epoch of an existing one
@@ -14,16 +15,16 @@ import io.taffrail.model.RefusedException;
  */
 final class InitProducerHandler {
     private final ProducerIds producerIds;
-    private final ProduceObserver observer;
+    private final ProduceServices services;
 
-    InitProducerHandler(ProducerIds producerIds, ProduceObserver observer) {
+    InitProducerHandler(ProducerIds producerIds, ProduceServices services) {
         this.producerIds = producerIds;
-        this.observer = observer;
+        this.services = services;
     }
 
     UnaryCall<InitProducerRequest, InitProducerResponse> start(
             ServerCall<Inbound<InitProducerRequest>, InitProducerResponse> call, CallerIds ids) {
-        UnaryAnswer<InitProducerResponse> answer = new UnaryAnswer<>(call, observer);
+        UnaryAnswer<InitProducerResponse> answer = new UnaryAnswer<>(call, services.observer());
         return UnaryCall.start(call, answer, request -> handle(request.value(), ids, answer));
     }
 
@@ -38,11 +39,13 @@ final class InitProducerHandler {
         // After the last possible epoch, no other could fence it. The producer gets a new id
         // instead.
         if (request.hasProducerId() && request.getProducerEpoch() < Integer.MAX_VALUE) {
-            InitProducerResponse next =
-                    identity(request.getProducerId(), request.getProducerEpoch() + 1);
-            answer.afterCheck(ids.refusal(next.getProducerId()), () -> answer.give(next));
+            CompletableFuture<Long> same =
+                    CompletableFuture.completedFuture(request.getProducerId());
+            answer.afterCheck(
+                    ids.refusal(request.getProducerId()),
+                    () -> give(same, request.getProducerEpoch() + 1, request.getTopic(), answer));
         } else {
-            giveNew(ids, answer);
+            give(producerIds.next().thenApply(ids::idFor), 0, request.getTopic(), answer);
         }
     }
 
@@ -61,27 +64,38 @@ final class InitProducerHandler {
         if (request.getProducerEpoch() < 0) {
             throw RefusedException.invalidArgument("producer_epoch", "must not be negative");
         }
+        if (!request.getTopic().isEmpty()) {
+            RequestRules.requireTopicName("topic", request.getTopic());
+        }
     }
 
-    private void giveNew(CallerIds ids, UnaryAnswer<InitProducerResponse> answer) {
+    private void give(
+            CompletableFuture<Long> producerId,
+            int epoch,
+            String topic,
+            UnaryAnswer<InitProducerResponse> answer) {
         var unused =
-                producerIds
-                        .next()
-                        .thenApply(ids::idFor)
+                producerId
+                        .thenCompose(id -> response(id, epoch, topic, answer))
                         .whenComplete(
-                                (id, thrown) -> {
+                                (response, thrown) -> {
                                     if (thrown == null) {
-                                        answer.give(identity(id, 0));
+                                        answer.give(response.build());
                                     } else {
                                         answer.reject(thrown);
                                     }
                                 });
     }
 
-    private static InitProducerResponse identity(long producerId, int producerEpoch) {
-        return InitProducerResponse.newBuilder()
-                .setProducerId(producerId)
-                .setProducerEpoch(producerEpoch)
-                .build();
+    private CompletableFuture<InitProducerResponse.Builder> response(
+            long id, int epoch, String topic, UnaryAnswer<?> answer) {
+        InitProducerResponse.Builder response =
+                InitProducerResponse.newBuilder().setProducerId(id).setProducerEpoch(epoch);
+        if (topic.isEmpty()) {
+            return CompletableFuture.completedFuture(response);
+        }
+        return TopicLookup.find(services, topic, answer)
+                .thenApply(
+                        found -> response.setCursor(AppendCursor.first(id, epoch, found).encode()));
     }
 }

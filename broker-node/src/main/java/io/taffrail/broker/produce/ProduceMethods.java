@@ -32,7 +32,7 @@ public final class ProduceMethods {
                 new InitProducerHandler(
                         new ProducerIds(
                                 services.controller(), services.limits().producerIdTimeout()),
-                        services.observer());
+                        services);
     }
 
     public ServerMethodDefinition<?, ?> produce() {

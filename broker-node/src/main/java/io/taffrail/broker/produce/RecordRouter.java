@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 
 /**
  * Partitioner of records whose client chose no partition. Uses the key and the topic's partitioner.
@@ -31,23 +32,55 @@ final class RecordRouter {
      *     key
      */
     static List<AppendShare> route(TopicImage topic, List<NewRecord> records, int turn) {
-        int keyless = keylessPartition(topic.partitions(), turn);
+        return route(
+                topic,
+                records,
+                topic.partitions().size(),
+                keylessPartition(topic.partitions(), turn),
+                partition ->
+                        new PartitionQuery(
+                                topic.topic().name(),
+                                partition,
+                                Optional.of(topic.topic().topicId()),
+                                OptionalInt.empty()));
+    }
+
+    /** Splits the records as every attempt with this cursor does, whatever has changed since. */
+    static List<AppendShare> route(TopicImage topic, List<NewRecord> records, AppendCursor cursor) {
+        return route(
+                topic,
+                records,
+                cursor.partitionCount(),
+                cursor.keylessPartition(),
+                partition -> cursor.query(topic.topic().name(), partition));
+    }
+
+    private static List<AppendShare> route(
+            TopicImage topic,
+            List<NewRecord> records,
+            int partitionCount,
+            int keyless,
+            IntFunction<PartitionQuery> queries) {
+        PartitionerType partitioner = topic.topic().partitioner();
         Map<Integer, List<Integer>> byPartition = new TreeMap<>();
         for (int at = 0; at < records.size(); at++) {
             NewRecord newRecord = records.get(at);
-            int partition = newRecord.hasKey() ? partitionOf(topic, newRecord.getKey()) : keyless;
+            int partition =
+                    newRecord.hasKey()
+                            ? partitionOf(partitioner, newRecord.getKey(), partitionCount)
+                            : keyless;
             byPartition.computeIfAbsent(partition, none -> new ArrayList<>()).add(at);
         }
         List<AppendShare> shares = new ArrayList<>();
-        byPartition.forEach((partition, places) -> shares.add(share(topic, partition, places)));
+        byPartition.forEach(
+                (partition, places) ->
+                        shares.add(new AppendShare(queries.apply(partition), places)));
         return shares;
     }
 
-    private static int partitionOf(TopicImage topic, ByteString key) {
-        PartitionerType partitioner = topic.topic().partitioner();
+    private static int partitionOf(PartitionerType partitioner, ByteString key, int partitions) {
         return switch (partitioner) {
-            case MURMUR2 ->
-                    Partitioner.partitionOf(key.asReadOnlyByteBuffer(), topic.partitions().size());
+            case MURMUR2 -> Partitioner.partitionOf(key.asReadOnlyByteBuffer(), partitions);
         };
     }
 
@@ -56,15 +89,5 @@ final class RecordRouter {
                 partitions.stream().filter(partition -> partition.leader().isPresent()).toList();
         List<PartitionEntry> candidates = led.isEmpty() ? partitions : led;
         return candidates.get(Math.floorMod(turn, candidates.size())).partition();
-    }
-
-    private static AppendShare share(TopicImage topic, int partition, List<Integer> places) {
-        return new AppendShare(
-                new PartitionQuery(
-                        topic.topic().name(),
-                        partition,
-                        Optional.of(topic.topic().topicId()),
-                        OptionalInt.empty()),
-                places);
     }
 }

@@ -3,15 +3,12 @@ package io.taffrail.broker.produce;
 
 import com.google.rpc.Status;
 import io.taffrail.api.v1.ProduceAck;
-import io.taffrail.api.v1.RecordPlace;
 import io.taffrail.broker.forward.ForwardedAck;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.producer.SequenceCheck.Stored;
 import io.taffrail.model.batch.ProducedBatch;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -68,51 +65,4 @@ sealed interface ShareOutcome {
 
     /** The records were not acknowledged. The error says whether some may be in the log. */
     record Failed(Status why) implements ShareOutcome {}
-
-    /**
-     * Leaves only the code in the errors after the first 4 MiB. An error is repeated for each
-     * record, so the response could be hundreds of times as large as its request.
-     */
-    static void shortenErrors(List<RecordPlace> places) {
-        long bytesLeft = 4 << 20;
-        Map<RecordPlace, RecordPlace> shortened = new HashMap<>();
-        for (int i = 0; i < places.size(); i++) {
-            RecordPlace place = places.get(i);
-            bytesLeft -= place.getError().getSerializedSize();
-            if (bytesLeft < 0 && place.hasError()) {
-                places.set(i, shortened.computeIfAbsent(place, ShareOutcome::withCodeOnly));
-            }
-        }
-    }
-
-    private static RecordPlace withCodeOnly(RecordPlace place) {
-        return place.toBuilder()
-                .setError(Status.newBuilder().setCode(place.getError().getCode()))
-                .build();
-    }
-
-    /** Returns the offset or the error of each record of the share. */
-    static List<RecordPlace> places(ShareOutcome outcome, int partition, int records) {
-        RecordPlace.Builder place = RecordPlace.newBuilder().setPartition(partition);
-        List<RecordPlace> places = new ArrayList<>(records);
-        if (outcome instanceof Failed failed) {
-            RecordPlace each = place.setError(failed.why()).build();
-            while (places.size() < records) {
-                places.add(each);
-            }
-            return places;
-        }
-        Appended appended = (Appended) outcome;
-        place.setLeaderEpoch(appended.leaderEpoch());
-        for (Run run : appended.runs()) {
-            place.clearOffset().setDuplicate(run.duplicate());
-            for (int i = 0; i < run.records(); i++) {
-                if (run.baseOffset().isPresent()) {
-                    place.setOffset(run.baseOffset().getAsLong() + i);
-                }
-                places.add(place.build());
-            }
-        }
-        return places;
-    }
 }
