@@ -6,9 +6,9 @@ import io.grpc.ServerCall;
 import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AssignmentChanges;
+import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.ConsumeResponse;
-import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Joined;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.connection.Redirects;
@@ -29,17 +29,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consume call of a client. {@link GroupMember} is its membership, and {@link Deliveries} reads the
- * partitions that the member owns.
+ * Consume call of a client. A {@link PartitionSource} names its partitions, and {@link Deliveries}
+ * reads them.
  */
 final class ConsumeStream
-        implements StreamHandler<ConsumeRequest>, GroupMember.Owner, Deliveries.Gate {
+        implements StreamHandler<ConsumeRequest>, PartitionSource.Owner, Deliveries.Gate {
     private static final Logger LOG = LoggerFactory.getLogger(ConsumeStream.class);
 
     /** Half of the longest silence, so that a client gets four responses in a session timeout. */
     private static final Duration HEARTBEAT = Duration.ofMillis(1_250);
 
     private static final Duration TICK = Duration.ofMillis(500);
+    private static final int MAX_UNREAD_BYTES = 64 << 10;
 
     /**
      * End of the stream that waits for the client's commits.
@@ -50,10 +51,11 @@ final class ConsumeStream
 
     private final ConsumeEnvironment environment;
     private final ServerStream<ConsumeRequest, StreamResponse> stream;
-    private final GroupMember member;
+    private final Caller caller;
     private final StreamLifetime lifetime;
     private final Runnable redirect;
     private Subscription stopping = () -> {};
+    private PartitionSource source; // null until the first request
     private Window window; // null until the first request
     private Deliveries deliveries; // null until the first request
     private Optional<Ending> ending = Optional.empty();
@@ -61,6 +63,7 @@ final class ConsumeStream
     private boolean leaving;
     private boolean clientMayRun;
     private long lastSentNanos;
+    private long unreadBytes; // of responses without records, since the transport is full
 
     private ConsumeStream(
             ConsumeEnvironment environment,
@@ -68,7 +71,7 @@ final class ConsumeStream
             ServerCall<?, ?> call) {
         this.environment = environment;
         this.stream = stream;
-        this.member = new GroupMember(environment, stream, Caller.of(call), this);
+        this.caller = Caller.of(call);
         this.lifetime = StreamLifetime.of(call);
         this.redirect = Redirects.of(call);
     }
@@ -94,13 +97,20 @@ final class ConsumeStream
                         "open", "must not be set after the first request");
             }
             commit(GroupPositionTranslator.toModel("commits", request.getCommitsList()));
+            makeRoom(GroupPositionTranslator.toModel("consumed", request.getConsumedList()));
+            seek(GroupPositionTranslator.toModel("seek", request.getSeekList()));
+            GroupPositionTranslator.toModel("paused", request.getPausedList())
+                    .forEach(deliveries::pause);
+            GroupPositionTranslator.toModel("resumed", request.getResumedList())
+                    .forEach(deliveries::resume);
+            finish(GroupPositionTranslator.toModel("released", request.getReleasedList()));
         } catch (RefusedException e) {
             stream.end(StatusTranslator.toStatus(e.failure()));
             return;
         }
         if (request.getLeave() && !leaving) {
             leaving = true;
-            member.leave();
+            source.leave();
         }
     }
 
@@ -108,28 +118,57 @@ final class ConsumeStream
         if (!request.hasOpen()) {
             throw RefusedException.invalidArgument("open", "must be set in the first request");
         }
-        ConsumeTerms terms = ConsumeTerms.of(request.getOpen());
+        ConsumeOpen open = request.getOpen();
+        ConsumeTerms terms = ConsumeTerms.of(open);
+        source =
+                open.hasReader()
+                        ? new WholeTopic(environment, stream, open.getReader(), this)
+                        : new GroupMember(environment, stream, open.getMembership(), caller, this);
         openedNanos = nowNanos();
         window = new Window(terms);
         deliveries = new Deliveries(environment, stream, terms, window, this);
         stream.sendHeaders();
         stream.startTicking(TICK);
-        member.join(terms.membership());
-        member.owned().forEach(deliveries::read);
+        source.start().forEach(this::read);
+    }
+
+    private void read(GrantedPosition from) {
+        deliveries.read(from, source.endOf(from.partition()));
     }
 
     private void commit(List<GrantedPosition> positions) {
         if (!positions.isEmpty()) {
-            if (window.committed(positions, nowNanos())) {
-                ending.ifPresent(end -> end.drain().committed(nowNanos()));
-            }
-            member.processed(positions);
+            makeRoom(positions);
+            source.processed(positions);
+        }
+    }
+
+    private void makeRoom(List<GrantedPosition> positions) {
+        if (window.committed(positions, nowNanos())) {
+            ending.ifPresent(end -> end.drain().committed(nowNanos()));
+        }
+    }
+
+    private void seek(List<GrantedPosition> positions) {
+        List<GrantedPosition> sought = positions.stream().filter(deliveries::seek).toList();
+        if (!sought.isEmpty()) {
+            source.sought(sought);
+            send(
+                    ConsumeResponse.newBuilder()
+                            .addAllSought(GroupPositionTranslator.toProto(sought))
+                            .build());
+        }
+    }
+
+    private void finish(List<GrantedPosition> positions) {
+        if (!positions.isEmpty()) {
+            source.finished(positions).forEach(held -> deliveries.forget(held.partition()));
         }
     }
 
     @Override
     public void onHalfClose() {
-        if (!leaving) {
+        if (!leaving && !(source instanceof WholeTopic)) {
             stream.end(
                     StatusTranslator.toStatus(
                             LogFailure.invalidArgument(
@@ -139,7 +178,7 @@ final class ConsumeStream
         }
     }
 
-    // The membership
+    // The source
 
     @Override
     public void onJoined(Joined joined) {
@@ -148,30 +187,27 @@ final class ConsumeStream
 
     @Override
     public void onChanged(
-            JoinResponse response,
+            AssignmentChanges changes,
             List<GrantedPosition> lost,
             List<GrantedPosition> revoked,
             List<GrantedPosition> assigned) {
         lost.forEach(position -> deliveries.forget(position.partition()));
         revoked.forEach(position -> deliveries.stop(position.partition()));
-        assigned.forEach(deliveries::read);
-        send(ConsumeResponse.newBuilder().setChanges(response.getChanges()).build());
+        send(ConsumeResponse.newBuilder().setChanges(changes).build());
+        assigned.forEach(this::read);
     }
 
     @Override
-    public void onLost(GrantedPosition partition) {
-        deliveries.forget(partition.partition());
+    public void onCommitted(List<GrantedPosition> positions) {
         send(
                 ConsumeResponse.newBuilder()
-                        .setChanges(
-                                AssignmentChanges.newBuilder()
-                                        .addLost(GroupPositionTranslator.toProto(partition)))
+                        .addAllCommitted(GroupPositionTranslator.toProto(positions))
                         .build());
     }
 
     @Override
     public void onOver(Status why) {
-        fail(why);
+        stream.end(why);
     }
 
     // Deliveries
@@ -179,23 +215,24 @@ final class ConsumeStream
     @Override
     public boolean isOpen() {
         return !leaving
-                && member.mayProcess()
+                && source.mayProcess()
                 && ending.filter(end -> end.drain().holdsRecords()).isEmpty();
     }
 
     @Override
     public boolean deliver(GrantedPosition next) {
         lastSentNanos = nowNanos();
-        return member.deliver(next);
+        return source.deliver(next);
     }
 
     @Override
-    public void fail(Status why) {
+    public void end(Status why) {
         stream.end(why);
     }
 
     private void send(ConsumeResponse response) {
         lastSentNanos = nowNanos();
+        unreadBytes = stream.isReady() ? 0 : unreadBytes + response.getSerializedSize();
         deliveries.send(response);
     }
 
@@ -208,11 +245,12 @@ final class ConsumeStream
         } else if (deliveries != null) {
             deliveries.run();
         }
-        return true;
+        // Stop reading from a client that does not read its confirmations. They would pile up here.
+        return unreadBytes < MAX_UNREAD_BYTES || stream.isReady();
     }
 
     private boolean isDrained(Drain drain) {
-        return !leaving && ((window.isEmpty() && member.isStored()) || drain.isOverdue(nowNanos()));
+        return !leaving && ((window.isEmpty() && source.isStored()) || drain.isOverdue(nowNanos()));
     }
 
     @Override
@@ -229,6 +267,9 @@ final class ConsumeStream
             send(ConsumeResponse.getDefaultInstance());
         }
         endIfCutOff();
+        if (!stream.isOver()) {
+            source.onTick();
+        }
     }
 
     /**
@@ -236,7 +277,7 @@ final class ConsumeStream
      * session timeout, so that a client which knows no other broker reads what this one can reach.
      */
     private void endIfCutOff() {
-        if (member.hasLostCoordinator()) {
+        if (source.hasLostCoordinator()) {
             end(cutOff("gets no answer from the coordinator of the group"), true);
             return;
         }
@@ -278,7 +319,7 @@ final class ConsumeStream
     private void end(LogFailure why, boolean redirects) {
         clientMayRun = true;
         if (redirects && environment.reachability().hasOtherBrokers()) {
-            LOG.info("sending a member of group {} away: {}", member.groupId(), why.message());
+            LOG.info("sending {} away: {}", source.describe(), why.message());
             redirect.run();
         }
         stream.end(StatusTranslator.toStatus(why));
@@ -297,8 +338,8 @@ final class ConsumeStream
     @Override
     public void release() {
         stopping.close();
-        member.close(clientMayRun);
         if (deliveries != null) {
+            source.close(clientMayRun);
             deliveries.release();
         }
     }

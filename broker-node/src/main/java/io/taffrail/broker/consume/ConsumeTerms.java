@@ -6,7 +6,6 @@ import io.taffrail.api.v1.Compression;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.Delivery;
 import io.taffrail.api.v1.FetchOpen;
-import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.group.GrantedPosition;
@@ -16,12 +15,12 @@ import java.util.List;
  * Checked options of a Consume stream, with defaults.
  *
  * @param decoded whether the client gets single records instead of batches
- * @param maxUncommittedBytes bytes that may be delivered and not committed
+ * @param maxUncommittedBytes bytes that may be delivered and not committed; {@link #NO_LIMIT} for a
+ *     reader without a group that set none
  * @param maxUncommittedRecords the same for records
  * @param paced whether the client chose neither limit, so that its pace decides (C1)
  */
 record ConsumeTerms(
-        Membership membership,
         boolean decoded,
         int maxResponseBytes,
         int maxMessageBytes,
@@ -29,6 +28,8 @@ record ConsumeTerms(
         long maxUncommittedBytes,
         long maxUncommittedRecords,
         boolean paced) {
+    static final long NO_LIMIT = Long.MAX_VALUE;
+
     private static final int DEFAULT_RESPONSE_BYTES = 256 << 10;
     private static final int DEFAULT_UNCOMMITTED_BYTES = 1 << 20;
 
@@ -42,10 +43,16 @@ record ConsumeTerms(
             throw RefusedException.invalidArgument(
                     "open.delivery", "is newer than this broker: use another one");
         }
+        if (open.hasReader() && open.hasMembership()) {
+            throw RefusedException.invalidArgument(
+                    "open.reader", "must not be set together with membership");
+        }
+        int uncommittedBytes =
+                notNegative("open.max_uncommitted_bytes", open.getMaxUncommittedBytes());
+        long usualBytes = open.hasReader() ? NO_LIMIT : DEFAULT_UNCOMMITTED_BYTES;
         int uncommittedRecords =
                 notNegative("open.max_uncommitted_records", open.getMaxUncommittedRecords());
         return new ConsumeTerms(
-                open.getMembership(),
                 open.getDelivery() != Delivery.DELIVERY_BATCHES,
                 orDefault(
                         "open.max_response_bytes",
@@ -53,12 +60,14 @@ record ConsumeTerms(
                         DEFAULT_RESPONSE_BYTES),
                 notNegative("open.max_message_bytes", open.getMaxMessageBytes()),
                 open.getAcceptCompressionList().stream().distinct().toList(),
-                orDefault(
-                        "open.max_uncommitted_bytes",
-                        open.getMaxUncommittedBytes(),
-                        DEFAULT_UNCOMMITTED_BYTES),
-                uncommittedRecords == 0 ? Long.MAX_VALUE : uncommittedRecords,
-                uncommittedRecords == 0 && open.getMaxUncommittedBytes() == 0);
+                uncommittedBytes == 0 ? usualBytes : uncommittedBytes,
+                uncommittedRecords == 0 ? NO_LIMIT : uncommittedRecords,
+                uncommittedRecords == 0 && uncommittedBytes == 0 && !open.hasReader());
+    }
+
+    /** Returns whether delivery waits for the client's commits. */
+    boolean needsCommits() {
+        return maxUncommittedBytes != NO_LIMIT || maxUncommittedRecords != NO_LIMIT;
     }
 
     private static int notNegative(String field, int value) throws RefusedException {

@@ -21,11 +21,13 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
@@ -45,18 +47,23 @@ final class Deliveries implements FetchSlots.Receiver {
         /** Returns whether the member may get the records before a position, and notes it. */
         boolean deliver(GrantedPosition next);
 
-        /** Ends the client's stream, because a partition cannot be read. */
-        void fail(Status why);
+        /**
+         * Ends the client's stream: with OK if all partitions are read, or because one cannot be.
+         */
+        void end(Status why);
     }
 
     /** Partition that is read, or will be after a delay. */
     private static final class Reading {
+        final OptionalLong end;
         GrantedPosition next;
         int slot;
         long creditRecords; // of the slot, if the stream is paced
+        boolean paused;
 
-        Reading(GrantedPosition next) {
+        Reading(GrantedPosition next, OptionalLong end) {
             this.next = next;
+            this.end = end;
         }
     }
 
@@ -75,6 +82,7 @@ final class Deliveries implements FetchSlots.Receiver {
     private final Window window;
     private final Map<TopicPartition, Reading> readings = new LinkedHashMap<>();
     private final Map<Integer, Reading> bySlot = new HashMap<>();
+    private final Set<TopicPartition> complete = new HashSet<>(); // read up to their ends
     private Optional<Rest> rest = Optional.empty();
     private int lastSlot;
 
@@ -98,9 +106,14 @@ final class Deliveries implements FetchSlots.Receiver {
         return readings.keySet();
     }
 
-    void read(GrantedPosition from) {
+    /**
+     * Begins to read a partition.
+     *
+     * @param end offset at which the partition is complete; empty if it never is
+     */
+    void read(GrantedPosition from, OptionalLong end) {
         stop(from.partition());
-        Reading reading = new Reading(from);
+        Reading reading = new Reading(from, end);
         readings.put(from.partition(), reading);
         open(reading);
     }
@@ -109,6 +122,7 @@ final class Deliveries implements FetchSlots.Receiver {
         reading.slot = ++lastSlot;
         bySlot.put(reading.slot, reading);
         FetchOpen.Builder open = terms.fetch(reading.next);
+        reading.end.ifPresent(open::setEndOffset);
         if (terms.paced()) {
             reading.creditRecords = window.pace().responseRecords();
             open.setDemand(Demand.newBuilder().setRecords(reading.creditRecords));
@@ -116,7 +130,7 @@ final class Deliveries implements FetchSlots.Receiver {
         try {
             slots.open(reading.slot, open.build());
         } catch (RefusedException e) {
-            gate.fail(StatusTranslator.toStatus(e.failure()));
+            gate.end(StatusTranslator.toStatus(e.failure()));
         }
     }
 
@@ -142,12 +156,14 @@ final class Deliveries implements FetchSlots.Receiver {
         Reading reading = readings.remove(partition);
         if (reading != null) {
             closeSlot(reading);
+            complete.remove(partition);
         }
     }
 
     private void closeSlot(Reading reading) {
-        bySlot.remove(reading.slot);
-        slots.close(reading.slot);
+        if (bySlot.remove(reading.slot) != null) {
+            slots.close(reading.slot);
+        }
         rest = rest.filter(records -> records.reading() != reading);
     }
 
@@ -157,12 +173,58 @@ final class Deliveries implements FetchSlots.Receiver {
         window.forget(partition);
     }
 
+    /** Sends no records of a partition until {@link #resume}, and frees its part of the window. */
+    void pause(GrantedPosition partition) {
+        find(partition)
+                .ifPresent(
+                        reading -> {
+                            reading.paused = true;
+                            closeSlot(reading);
+                            window.forget(partition.partition());
+                        });
+    }
+
+    void resume(GrantedPosition partition) {
+        find(partition)
+                .filter(reading -> reading.paused)
+                .ifPresent(
+                        reading -> {
+                            reading.paused = false;
+                            reopen(reading);
+                        });
+    }
+
+    /**
+     * Reads a partition from another position on. Nothing of it is sent before the caller's task
+     * has ended. Returns false if it is not being read.
+     */
+    boolean seek(GrantedPosition to) {
+        Optional<Reading> found = find(to);
+        found.ifPresent(
+                reading -> {
+                    closeSlot(reading);
+                    window.forget(to.partition());
+                    complete.remove(to.partition());
+                    reading.next = reading.next.at(to.position());
+                    stream.later(() -> reopen(reading));
+                });
+        return found.isPresent();
+    }
+
+    private Optional<Reading> find(GrantedPosition partition) {
+        return Optional.ofNullable(readings.get(partition.partition()))
+                .filter(reading -> reading.next.grant() == partition.grant());
+    }
+
     /** Sends what the client may get now. */
     void run() {
         while (rest.isPresent() && stream.isReady() && mayDeliver()) {
             sendRest();
         }
         slots.runWhile(() -> rest.isEmpty() && mayDeliver());
+        if (!complete.isEmpty() && complete.size() == readings.size()) {
+            gate.end(Status.getDefaultInstance());
+        }
     }
 
     private boolean mayDeliver() {
@@ -279,7 +341,16 @@ final class Deliveries implements FetchSlots.Receiver {
         if (reading == null) {
             return; // the partition was lost or revoked
         }
+        boolean hasRest = rest.filter(records -> records.reading() == reading).isPresent();
         closeSlot(reading); // the next slot reads records again that wait for the client
+        if (last.getClosed().getCode() == Code.OK.value() && reading.end.isPresent()) {
+            if (hasRest) {
+                open(reading);
+            } else {
+                complete.add(reading.next.partition());
+            }
+            return;
+        }
         Optional<LogFailure> failure = StatusTranslator.fromStatus(last.getClosed());
         Optional<LogPosition> nearest =
                 failure.flatMap(why -> Gaps.nearest(reading.next.position(), why));
@@ -293,7 +364,7 @@ final class Deliveries implements FetchSlots.Receiver {
             Duration delay = failure.flatMap(LogFailure::retryDelay).orElse(READ_AGAIN);
             after(delay, () -> reopen(reading));
         } else {
-            gate.fail(last.getClosed());
+            gate.end(last.getClosed());
         }
     }
 
@@ -333,7 +404,9 @@ final class Deliveries implements FetchSlots.Receiver {
     }
 
     private void reopen(Reading reading) {
-        if (readings.get(reading.next.partition()) == reading) {
+        if (readings.get(reading.next.partition()) == reading
+                && !reading.paused
+                && !bySlot.containsKey(reading.slot)) {
             open(reading);
         }
     }

@@ -5,11 +5,11 @@ import com.google.rpc.Status;
 import io.grpc.Status.Code;
 import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.AssignmentChanges;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
-import io.taffrail.api.v1.Joined;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.broker.coordinator.Caller;
 import io.taffrail.broker.coordinator.GroupAccess;
@@ -18,12 +18,16 @@ import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.GrantedPosition;
 import io.taffrail.model.group.MemberState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * Membership of a client for which this broker consumes. Joins again by itself when the coordinator
  * fails, and stores the positions that the client commits. Belongs to the stream's thread.
  */
-final class GroupMember implements GroupAccess.Listener {
+final class GroupMember implements PartitionSource, GroupAccess.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMember.class);
     private static final int MAX_REJOIN_DELAY_MS = 200; // G14
     private static final int COMMIT_RETRY_MS = 100;
@@ -39,29 +43,6 @@ final class GroupMember implements GroupAccess.Listener {
 
     /** Time in which the coordinator learns that the last stream of a member has ended. */
     private static final int OVERTAKING_MS = 1_000;
-
-    /** Stream of the client. */
-    interface Owner {
-        /** Called once, when the membership was accepted for the first time. */
-        void onJoined(Joined joined);
-
-        /**
-         * Called when the partitions of the member changed. The lists are parts of the response.
-         *
-         * @param response message from the coordinator
-         */
-        void onChanged(
-                JoinResponse response,
-                List<GrantedPosition> lost,
-                List<GrantedPosition> revoked,
-                List<GrantedPosition> assigned);
-
-        /** Called when a partition is lost that the coordinator did not name yet. */
-        void onLost(GrantedPosition partition);
-
-        /** Called when the membership is over: with OK after it was ended, or with an error. */
-        void onOver(Status why);
-    }
 
     private final ConsumeEnvironment environment;
     private final ServerStream<?, ?> stream;
@@ -77,51 +58,58 @@ final class GroupMember implements GroupAccess.Listener {
     private OptionalLong nameTakenSinceMs = OptionalLong.empty();
 
     GroupMember(
-            ConsumeEnvironment environment, ServerStream<?, ?> stream, Caller caller, Owner owner) {
+            ConsumeEnvironment environment,
+            ServerStream<?, ?> stream,
+            Membership membership,
+            Caller caller,
+            Owner owner) {
         this.environment = environment;
         this.stream = stream;
+        this.membership = membership;
         this.caller = caller;
         this.owner = owner;
     }
 
-    String groupId() {
-        return membership.getGroupId();
+    @Override
+    public String describe() {
+        return "a member of group " + membership.getGroupId();
     }
 
-    /** Returns the partitions that the member owns, each with its next position. */
-    List<GrantedPosition> owned() {
-        return state.owned();
+    @Override
+    public OptionalLong endOf(TopicPartition partition) {
+        return OptionalLong.empty();
     }
 
-    /** Returns whether the client may get the records before a position, and notes it. */
-    boolean deliver(GrantedPosition next) {
+    @Override
+    public boolean deliver(GrantedPosition next) {
         return state.deliver(next, nowMs());
     }
 
-    boolean mayProcess() {
+    @Override
+    public boolean mayProcess() {
         return joined && state.mayProcess(nowMs());
     }
 
-    /** Returns whether the group has stored all that the client has committed. */
-    boolean isStored() {
+    @Override
+    public boolean isStored() {
         return state.uncommitted().isEmpty();
     }
 
-    boolean hasLostCoordinator() {
+    @Override
+    public boolean hasLostCoordinator() {
         return nowMs() - answeredMs >= Reachability.SILENCE.toMillis();
     }
 
-    /**
-     * Joins the group.
-     *
-     * @throws RefusedException if a partition that the client owns is not named as the broker did
-     */
-    void join(Membership terms) throws RefusedException {
-        membership = terms;
+    @Override
+    public void onTick() {}
+
+    @Override
+    public List<GrantedPosition> start() throws RefusedException {
         answeredMs = nowMs();
-        GroupPositionTranslator.toModel("open.membership.owned", terms.getOwnedList())
+        GroupPositionTranslator.toModel("open.membership.owned", membership.getOwnedList())
                 .forEach(state::resume);
-        open(terms);
+        open(membership);
+        return state.owned();
     }
 
     private void open(Membership terms) {
@@ -179,14 +167,30 @@ final class GroupMember implements GroupAccess.Listener {
             List<GrantedPosition> assigned =
                     GroupPositionTranslator.toModel(
                             "assigned", response.getChanges().getAssignedList());
-            owner.onChanged(response, state.changed(lost, revoked, assigned), revoked, assigned);
+            owner.onChanged(
+                    response.getChanges(),
+                    state.changed(lost, revoked, assigned),
+                    revoked,
+                    assigned);
         } catch (RefusedException e) {
             throw new IllegalStateException("the coordinator sent an invalid message", e);
         }
     }
 
+    /**
+     * Returns the partitions to release now. The coordinator does not confirm a release, so their
+     * final positions are committed first (C5).
+     */
     private List<io.taffrail.api.v1.GroupPosition> released() {
-        return GroupPositionTranslator.toProto(state.release(nowMs()));
+        if (state.revoked().isEmpty()) {
+            return List.of();
+        }
+        Set<TopicPartition> unstored =
+                state.uncommitted().stream()
+                        .map(GrantedPosition::partition)
+                        .collect(Collectors.toSet());
+        return GroupPositionTranslator.toProto(
+                state.release(nowMs(), partition -> !unstored.contains(partition)));
     }
 
     @Override
@@ -247,11 +251,25 @@ final class GroupMember implements GroupAccess.Listener {
 
     // Requests of the client
 
-    /** Stores positions that the client has processed. Does not confirm them. */
-    void processed(List<GrantedPosition> positions) {
+    @Override
+    public void processed(List<GrantedPosition> positions) {
         positions.forEach(state::processed);
         release();
         commit();
+    }
+
+    @Override
+    public void sought(List<GrantedPosition> positions) {
+        positions.forEach(state::seek);
+        commit();
+    }
+
+    @Override
+    public List<GrantedPosition> finished(List<GrantedPosition> positions) {
+        List<GrantedPosition> held = positions.stream().filter(state::finishAt).toList();
+        release();
+        commit();
+        return held;
     }
 
     private void commit() {
@@ -281,7 +299,7 @@ final class GroupMember implements GroupAccess.Listener {
                                         stream.later(() -> committed(sent, response, thrown)));
     }
 
-    /** Releases revoked partitions of which every delivered record is processed. */
+    /** Releases revoked partitions of which every delivered record is committed. */
     private void release() {
         List<io.taffrail.api.v1.GroupPosition> released = link == null ? List.of() : released();
         if (!released.isEmpty()) {
@@ -302,10 +320,12 @@ final class GroupMember implements GroupAccess.Listener {
             return;
         }
         boolean repeats = false;
+        List<GrantedPosition> stored = new ArrayList<>();
         for (int i = 0; i < positions.size(); i++) {
             GrantedPosition position = positions.get(i);
             if (response.getResults(i).getCode() == Code.OK.value()) {
                 state.committed(position);
+                stored.add(position);
             } else if (isPassing(response.getResults(i))) {
                 repeats = true;
             } else if (!isLoss(response.getResults(i))) {
@@ -314,15 +334,28 @@ final class GroupMember implements GroupAccess.Listener {
             } else {
                 LOG.debug("{} was not committed: {}", position, response.getResults(i));
                 if (state.lost(position)) { // else the member may have a newer grant by now
-                    owner.onLost(position);
+                    reportLoss(position);
                 }
             }
+        }
+        if (!stored.isEmpty()) {
+            owner.onCommitted(stored);
+            release();
         }
         if (repeats) {
             after(COMMIT_RETRY_MS, this::commitNext);
         } else {
             commitNext();
         }
+    }
+
+    /** Reports a partition as lost that the coordinator did not name yet. */
+    private void reportLoss(GrantedPosition partition) {
+        AssignmentChanges changes =
+                AssignmentChanges.newBuilder()
+                        .addLost(GroupPositionTranslator.toProto(partition))
+                        .build();
+        owner.onChanged(changes, List.of(partition), List.of(), List.of());
     }
 
     private static boolean isLoss(Status result) {
@@ -338,8 +371,8 @@ final class GroupMember implements GroupAccess.Listener {
         commit();
     }
 
-    /** Ends the membership. Its positions are stored with it. */
-    void leave() {
+    @Override
+    public void leave() {
         leaving = true;
         if (link == null) {
             owner.onOver(
@@ -357,12 +390,8 @@ final class GroupMember implements GroupAccess.Listener {
                         .build());
     }
 
-    /**
-     * Ends the connection to the coordinator, because the client's stream has ended.
-     *
-     * @param mayRun whether the client may not know that yet
-     */
-    void close(boolean mayRun) {
+    @Override
+    public void close(boolean mayRun) {
         store(); // positions that waited behind the commit in progress
         if (link != null && mayRun) {
             link.dismiss();

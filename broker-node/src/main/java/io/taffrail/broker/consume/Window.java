@@ -19,11 +19,13 @@ final class Window {
     private final Uncommitted uncommitted;
     private final Pace pace = new Pace();
     private final boolean paced;
+    private final boolean needsCommits;
 
     Window(ConsumeTerms terms) {
         this.uncommitted =
                 new Uncommitted(terms.maxUncommittedBytes(), terms.maxUncommittedRecords());
         this.paced = terms.paced();
+        this.needsCommits = terms.needsCommits();
     }
 
     Pace pace() {
@@ -60,6 +62,9 @@ final class Window {
     }
 
     void delivered(GrantedPosition next, long bytes, long records, long nowNanos) {
+        if (!needsCommits) {
+            return; // no commit would ever remove the entry
+        }
         if (isEmpty()) {
             pace.started(nowNanos);
         }
@@ -79,7 +84,7 @@ final class Window {
         return true;
     }
 
-    /** Called when the client has lost a partition, and will not commit it. */
+    /** Stops counting the delivered records of a partition, which the client may not commit. */
     void forget(TopicPartition partition) {
         uncommitted.forget(partition);
     }

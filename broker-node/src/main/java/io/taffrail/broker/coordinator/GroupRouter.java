@@ -18,6 +18,7 @@ import io.taffrail.broker.coordinator.GroupMemory.Lease;
 import io.taffrail.broker.forward.AttendLink;
 import io.taffrail.broker.forward.ForwardOutcome;
 import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.Partitions;
@@ -37,6 +38,7 @@ final class GroupRouter implements GroupAccess {
     private static final Duration AT_MOST = Duration.ofSeconds(15);
 
     private final GroupTopic topic;
+    private final ClusterView cluster;
     private final Partitions partitions;
     private final GroupCoordinators coordinators;
     private final CoordinatorAnswers answers;
@@ -52,6 +54,7 @@ final class GroupRouter implements GroupAccess {
      */
     GroupRouter(
             GroupTopic topic,
+            ClusterView cluster,
             Partitions partitions,
             GroupCoordinators coordinators,
             CoordinatorAnswers answers,
@@ -59,6 +62,7 @@ final class GroupRouter implements GroupAccess {
             Forwarding forwarding,
             Supplier<UUID> newId) {
         this.topic = topic;
+        this.cluster = cluster;
         this.partitions = partitions;
         this.coordinators = coordinators;
         this.answers = answers;
@@ -70,8 +74,8 @@ final class GroupRouter implements GroupAccess {
     // Members
 
     @Override
-    public MemberLink join(
-            JoinRequest first, Caller caller, Listener listener, Executor callbacks) {
+    public MemberLink join(JoinRequest first, Caller caller, Listener member, Executor callbacks) {
+        Listener listener = new UnknownTopics(member, first.getOpen().getTopicsList(), cluster);
         RoutedLink link = new RoutedLink();
         int partition = GroupTopic.partitionOf(first.getOpen().getGroupId());
         Lease lease;
@@ -312,6 +316,6 @@ final class GroupRouter implements GroupAccess {
             return CompletableFuture.completedFuture(answered.answer());
         }
         Status why = ((ForwardOutcome.Failed<AskCoordinatorResponse>) outcome).why();
-        return CompletableFuture.failedFuture(StatusProto.toStatusRuntimeException(why));
+        return CompletableFuture.failedFuture(StatusTranslator.toException(why));
     }
 }

@@ -23,7 +23,7 @@ import java.util.UUID;
  * Rules for requests of GroupService. The broker that serves the client checks them, so
  * coordinators need not.
  */
-final class GroupRules {
+public final class GroupRules {
     private static final int MAX_ID_BYTES = GroupIds.MAX_BYTES;
     private static final int MAX_METADATA_BYTES = 4_096;
     private static final int MAX_POSITIONS = 10_000;
@@ -98,7 +98,7 @@ final class GroupRules {
     }
 
     /** Checks a start position, which may be an offset. */
-    static void check(StartPosition start, String field) throws RefusedException {
+    public static void check(StartPosition start, String field) throws RefusedException {
         switch (start.getAtCase()) {
             case POSITION ->
                     checkNotNegative(start.getPosition().getOffset(), field + ".position.offset");
@@ -193,7 +193,7 @@ final class GroupRules {
         }
     }
 
-    static void checkTopic(String topic, String field) throws RefusedException {
+    public static void checkTopic(String topic, String field) throws RefusedException {
         try {
             TopicPartition.requireTopicName(topic);
         } catch (IllegalArgumentException e) {

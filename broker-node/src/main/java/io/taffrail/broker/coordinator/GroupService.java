@@ -96,6 +96,7 @@ public final class GroupService {
         router =
                 new GroupRouter(
                         topic,
+                        cluster,
                         partitions,
                         coordinators,
                         answers,

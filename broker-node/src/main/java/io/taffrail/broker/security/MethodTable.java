@@ -23,6 +23,8 @@ import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CommitRequest;
+import io.taffrail.api.v1.ConsumeOpen;
+import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -76,19 +78,14 @@ final class MethodTable {
         query(
                 LogServiceGrpc.getListOffsetsMethod(),
                 q -> each(DESCRIBE, q.getQueriesList().stream().map(OffsetQuery::getTopic)));
-        query(LogServiceGrpc.getInitProducerMethod(), q -> List.of());
+        query(
+                LogServiceGrpc.getInitProducerMethod(),
+                q -> q.getTopic().isEmpty() ? List.of() : topic(WRITE, q.getTopic()));
         filtered(LogServiceGrpc.getWatchTopicsMethod());
     }
 
     private void groups() {
-        reads(
-                GroupServiceGrpc.getConsumeMethod(),
-                (q, image) ->
-                        both(
-                                q.hasOpen()
-                                        ? member(q.getOpen().getMembership(), image)
-                                        : List.of(),
-                                positions(q.getCommitsList(), image)));
+        reads(GroupServiceGrpc.getConsumeMethod(), MethodTable::consume);
         add(
                 GroupServiceGrpc.getJoinMethod(),
                 (q, image) ->
@@ -203,6 +200,25 @@ final class MethodTable {
 
     private static List<Permission> both(List<Permission> some, List<Permission> more) {
         return Stream.concat(some.stream(), more.stream()).toList();
+    }
+
+    private static List<Permission> consume(ConsumeRequest request, MetadataImage image) {
+        List<GroupPosition> stored =
+                Stream.of(
+                                request.getCommitsList(),
+                                request.getReleasedList(),
+                                request.getSeekList())
+                        .flatMap(List::stream)
+                        .toList();
+        return both(
+                request.hasOpen() ? open(request.getOpen(), image) : List.of(),
+                positions(stored, image));
+    }
+
+    private static List<Permission> open(ConsumeOpen open, MetadataImage image) {
+        return open.hasReader()
+                ? topic(READ, open.getReader().getTopic())
+                : member(open.getMembership(), image);
     }
 
     private static List<Permission> member(Membership member, MetadataImage image) {

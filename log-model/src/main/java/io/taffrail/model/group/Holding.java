@@ -101,6 +101,13 @@ final class Holding {
         processed = Optional.of(start.at(to));
     }
 
+    /** Ends the processing at a position. Records that were delivered after it do not count. */
+    void finishAt(GrantedPosition last) {
+        next = last.position();
+        processed = Optional.of(last);
+        stage = Stage.REVOKED;
+    }
+
     /** Returns whether all delivered records are processed. */
     boolean isFinished() {
         return processed.isPresent() && !next.isAfter(processed.get().position());

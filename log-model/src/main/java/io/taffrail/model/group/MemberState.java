@@ -142,6 +142,18 @@ public final class MemberState {
     }
 
     /**
+     * Called when the application has stopped processing a partition, and discards the delivered
+     * records from a position on. The partition can then be released, also if it was not revoked.
+     *
+     * @return false if the member does not hold the partition, or has released it already
+     */
+    public boolean finishAt(GrantedPosition last) {
+        Optional<Holding> holding = find(last).filter(found -> found.stage() != Stage.RELEASED);
+        holding.ifPresent(found -> found.finishAt(last));
+        return holding.isPresent();
+    }
+
+    /**
      * Counts offsets without records as processed, if all delivered records are. Never moves back.
      *
      * @param to position of the reader; the log has no record between the delivered ones and it

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.ClientCalls;
@@ -12,11 +13,13 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.ConsumeRequest;
+import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.api.v1.InitProducerRequest;
 import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.api.v1.ListTopicsRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -239,6 +242,35 @@ public abstract class PermissionTests {
                                                         () -> stream.read() == null))
                                 .error())
                 .isEqualTo(LogError.ACCESS_DENIED);
+    }
+
+    @Test
+    void aReaderWithoutAGroupAndACursorNeedOnlyTheirTopic() throws Exception {
+        node.createTopics("lone-read", "lone-written");
+        node.allow("token:lone read topic:lone-read", "token:lone write topic:lone-written");
+        ManagedChannel channel = node.channel(node.token("lone"));
+
+        assertThat(readWhole(channel, "lone-read").hasJoined()).isTrue();
+        assertThat(cursor(channel, "lone-written")).isNotEmpty();
+        assertThat(Calls.refusal(() -> readWhole(channel, "lone-written")).error())
+                .isEqualTo(LogError.ACCESS_DENIED);
+        assertThat(Calls.refusal(() -> cursor(channel, "lone-read")).error())
+                .isEqualTo(LogError.ACCESS_DENIED);
+    }
+
+    private static ConsumeResponse readWhole(ManagedChannel channel, String topic)
+            throws Exception {
+        var stream = GroupServiceGrpc.newBlockingV2Stub(channel).consume();
+        ConsumeRequest.Builder request = ConsumeRequest.newBuilder();
+        request.getOpenBuilder().getReaderBuilder().setTopic(topic).setUntilEnd(true);
+        stream.write(request.build());
+        return stream.read();
+    }
+
+    private static ByteString cursor(ManagedChannel channel, String topic) {
+        return LogServiceGrpc.newBlockingStub(channel)
+                .initProducer(InitProducerRequest.newBuilder().setTopic(topic).build())
+                .getCursor();
     }
 
     private static GroupPosition.Builder position(String topic) {
