@@ -7,7 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  * Text shortened to a number of UTF-8 bytes. Never splits a character. A mark shows that text is
  * missing.
  */
-final class BoundedText {
+public final class BoundedText {
     private static final String MARK = "…";
     private static final int MARK_BYTES = MARK.getBytes(UTF_8).length;
 
@@ -18,7 +18,7 @@ final class BoundedText {
     }
 
     /** Returns at most {@code maxBytes} of text, or none if not even the mark fits. */
-    static String cut(String text, int maxBytes) {
+    public static String cut(String text, int maxBytes) {
         byte[] bytes = text.getBytes(UTF_8);
         if (bytes.length <= maxBytes) {
             return new String(bytes, UTF_8); // invalid Unicode became question marks

@@ -128,6 +128,30 @@ public final class TaffrailClient implements AutoCloseable {
         return consumer;
     }
 
+    /** Creates a member of a group that calls a handler, with default settings otherwise. */
+    public Processor newProcessor(String groupId, Collection<String> topics, RetrySettings retry) {
+        return newProcessor(groupId, topics, retry, GroupConsumerSettings.defaults());
+    }
+
+    /**
+     * Creates a member of a group that calls a handler. It joins in {@link Processor#run}.
+     *
+     * @param settings settings of the member. It commits automatically in any case.
+     */
+    public Processor newProcessor(
+            String groupId,
+            Collection<String> topics,
+            RetrySettings retry,
+            GroupConsumerSettings settings) {
+        if (retry.deadLetterTopic().filter(topics::contains).isPresent()) {
+            throw new IllegalArgumentException(
+                    "the dead letters in %s would be consumed again"
+                            .formatted(retry.deadLetterTopic().get()));
+        }
+        GroupConsumer consumer = newGroupConsumer(groupId, topics, settings.withAutoCommit(true));
+        return new Processor(groupId, consumer, newProducer(), retry);
+    }
+
     public Admin admin() {
         return admin;
     }
