@@ -7,13 +7,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
 /** Entries of {@code batches.json}, which were built by hand and not with this code. */
 final class Vectors {
-    private static final JsonNode ROOT = read();
+    private static final JsonNode ROOT = read("batches.json");
 
     private Vectors() {}
 
@@ -98,8 +100,8 @@ final class Vectors {
         return json.isNull() ? null : ByteBuffer.wrap(HexFormat.of().parseHex(json.asText()));
     }
 
-    private static JsonNode read() {
-        try (InputStream in = Vectors.class.getResourceAsStream("/batches.json")) {
+    static JsonNode read(String name) {
+        try (InputStream in = Files.newInputStream(Path.of("..", "clients", "vectors", name))) {
             return new ObjectMapper().readTree(in);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
