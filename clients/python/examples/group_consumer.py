@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Prints the records of a topic, and shares them with all other consumers of the same group:
+"""Member of a group with nothing but generated stubs, as a model for languages without a package:
 
 python group_consumer.py HOST:PORT TOPIC GROUP
 """
@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable
 
 import grpc
+
 from taffrail.v1 import group_service_pb2 as api
 from taffrail.v1 import log_service_pb2 as log
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub

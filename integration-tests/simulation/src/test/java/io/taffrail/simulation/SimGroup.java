@@ -98,7 +98,7 @@ final class SimGroup {
         member.start();
     }
 
-    /** Starts a member that runs the loop of the README, and needs this time for each record. */
+    /** Starts a member that runs the API reference's loop, and needs this time for each record. */
     SimLoopMember startLoop(ConsumeOpen.Builder options, int recordMs) {
         options.getMembershipBuilder().setGroupId(NAME).clearTopics().addAllTopics(TOPICS);
         SimLoopMember member =

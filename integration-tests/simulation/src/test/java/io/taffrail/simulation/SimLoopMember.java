@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Member that runs the Python loop of the README. It ignores changes of its partitions, and notices
+ * Member that runs the loop of the API reference. It ignores changes of its partitions, and notices
  * the end of its stream only after all responses before it.
  */
 final class SimLoopMember extends SimMember {
@@ -43,7 +43,7 @@ final class SimLoopMember extends SimMember {
         recordMs = newRecordMs;
     }
 
-    /** Makes the member collect so many records before it commits, unlike the README. */
+    /** Makes the member collect so many records before it commits, unlike that loop. */
     void commitsAfter(int records) {
         recordsForCommit = records;
     }

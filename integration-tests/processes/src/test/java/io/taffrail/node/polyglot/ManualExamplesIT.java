@@ -99,9 +99,6 @@ class ManualExamplesIT {
     }
 
     private String run(Block block, String place) throws IOException {
-        if (block.code().equals(PrintedCode.groupConsumer())) {
-            return ""; // it never ends: PythonExamplesIT runs it while nodes fail
-        }
         try {
             return switch (block.language()) {
                 case "sh" -> runCommands(block.code());

@@ -10,9 +10,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Code of the README and of {@code docs/api.md}, exactly as it is printed. */
+/** Code of {@code docs/api.md}, exactly as it is printed. */
 final class PrintedCode {
-    private static final Path README = Path.of("../..", "README.md");
     static final Path API = Path.of("../..", "docs", "api.md");
 
     private PrintedCode() {}
@@ -25,11 +24,6 @@ final class PrintedCode {
     /** Returns the program that uses the stubs of a language, such as {@code js}. */
     static String program(String language) throws IOException {
         return only(API, language, block -> block.language().equals(language));
-    }
-
-    /** Returns the Python program that consumes in a group. */
-    static String groupConsumer() throws IOException {
-        return only(README, "python", block -> block.language().equals("python"));
     }
 
     /** Returns the code with the address of this node in place of the default one. */

@@ -12,7 +12,6 @@ import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
 import io.taffrail.model.batch.Partitioner;
 import io.taffrail.model.cluster.TopicEntry;
-import io.taffrail.node.Command;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -35,10 +34,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the producer and the consumer that the manual offers as examples, unchanged. */
+/** Runs the examples of the Python package, unchanged. */
 @Timeout(300)
 class PythonExamplesIT {
-    private static final Path EXAMPLES =
+    static final Path EXAMPLES =
             Path.of("../..", "clients", "python", "examples").toAbsolutePath().normalize();
     private static final String TOPIC = "copied";
     private static final int BETWEEN_RESTARTS = 50;
@@ -56,22 +55,7 @@ class PythonExamplesIT {
         processes.forEach(Process::destroyForcibly);
     }
 
-    @Test
-    void passRuffAndMypy() throws IOException {
-        for (Command check :
-                List.of(
-                        Python.tool(EXAMPLES, "ruff", "check", "--no-cache"),
-                        Python.tool(EXAMPLES, "ruff", "format", "--no-cache", "--diff"),
-                        Python.tool(EXAMPLES, "mypy", "--cache-dir", Python.cache(), "."))) {
-            Command.Outcome outcome = check.run();
-            assertThat(outcome.exitCode()).as(outcome.output()).isZero();
-        }
-    }
-
-    /**
-     * Stops a leader, then kills the next one, which also coordinates the groups. Then restarts the
-     * consumer.
-     */
+    /** Stops a leader, then kills the next one, which also coordinates the groups. */
     @Test
     void storeAndReadEachLineOnceWhileLeadersRestart() throws Exception {
         try (ClusterProcesses cluster =
@@ -81,15 +65,12 @@ class PythonExamplesIT {
             NewTopic topic = NewTopic.named(TOPIC).withAssignments(List.of(List.of(0, 1, 2)));
             TaffrailClient.await(client.admin().createTopic(topic));
             Path read = folder.resolve("read");
-            Process consumer = consumer(cluster, read);
-            NumberedLines lines = new NumberedLines(producer(cluster), 0);
+            startReader(cluster, read);
+            NumberedLines lines = new NumberedLines(producer(cluster));
 
             List<Path> shared = List.of(folder.resolve("first"), folder.resolve("second"));
-            groupConsumer(cluster, EXAMPLES.resolve("group_consumer.py"), shared.get(0));
-            groupConsumer(
-                    cluster,
-                    Files.writeString(folder.resolve("readme.py"), PrintedCode.groupConsumer()),
-                    shared.get(1));
+            startMember("group_consumer.py", "ipv4:" + cluster.bootstrap(), shared.get(0));
+            startMember("consumer.py", cluster.bootstrap(), shared.get(1));
             awaitMore(read);
             ClusterNode planned = leader(cluster, client);
             assertThat(planned.terminate()).isZero();
@@ -103,18 +84,10 @@ class PythonExamplesIT {
 
             awaitMore(read);
             int sent = lines.end();
-            assertRead(read, 0, sent);
+            assertRead(read, sent);
             for (Path output : shared) {
                 assertReadInGroup(output, sent);
             }
-
-            Deadline.await("position " + sent + " is saved", () -> savedPosition(sent));
-            consumer.destroyForcibly().waitFor();
-            NumberedLines later = new NumberedLines(producer(cluster), sent);
-            Path readLater = folder.resolve("read-later");
-            var unused = consumer(cluster, readLater);
-            awaitMore(readLater);
-            assertRead(readLater, sent, later.end());
         }
     }
 
@@ -124,25 +97,17 @@ class PythonExamplesIT {
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD));
     }
 
-    private Process consumer(ClusterProcesses cluster, Path output) throws IOException {
-        return start(
-                Python.program(
-                                EXAMPLES.resolve("consumer.py"),
-                                cluster.bootstrap(),
-                                TOPIC,
-                                folder.resolve("position").toString())
+    private void startReader(ClusterProcesses cluster, Path output) throws IOException {
+        start(
+                Python.program(EXAMPLES.resolve("reader.py"), cluster.bootstrap(), TOPIC)
                         .redirectOutput(output.toFile()));
     }
 
     /** Starts the only member of a group that has the name of its output. */
-    private void groupConsumer(ClusterProcesses cluster, Path program, Path output)
-            throws Exception {
+    private void startMember(String example, String brokers, Path output) throws Exception {
+        String group = output.getFileName().toString();
         start(
-                Python.program(
-                                program,
-                                "ipv4:" + cluster.bootstrap(),
-                                TOPIC,
-                                output.getFileName().toString())
+                Python.program(EXAMPLES.resolve(example), brokers, TOPIC, group)
                         .redirectOutput(output.toFile()));
         Deadline.await("the member reads", () -> Files.size(output) > 0);
     }
@@ -203,15 +168,11 @@ class PythonExamplesIT {
         Deadline.await("more lines are read", () -> Files.size(read) >= target);
     }
 
-    private static void assertRead(Path read, int from, int to) throws Exception {
-        long bytes = (to - from) * NumberedLines.BYTES;
+    private static void assertRead(Path read, int to) throws Exception {
+        long bytes = to * NumberedLines.BYTES;
         Deadline.await("all lines are read", () -> Files.size(read) >= bytes);
         assertThat(Files.readAllLines(read))
-                .isEqualTo(IntStream.range(from, to).mapToObj(NumberedLines::line).toList());
-    }
-
-    private boolean savedPosition(int offset) throws IOException {
-        return Files.readString(folder.resolve("position")).contains("\"" + offset + "\"");
+                .isEqualTo(IntStream.range(0, to).mapToObj(NumberedLines::line).toList());
     }
 
     /**
@@ -229,9 +190,8 @@ class PythonExamplesIT {
         private volatile boolean ending;
         private int next;
 
-        NumberedLines(Process program, int first) {
+        NumberedLines(Process program) {
             this.program = program;
-            this.next = first;
             this.writing = new Thread(this::write, "numbered-lines");
             writing.start();
         }

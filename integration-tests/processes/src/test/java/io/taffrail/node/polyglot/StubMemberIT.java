@@ -25,10 +25,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the README's member in the faults whose outcome depends on Python's own gRPC channel. */
+/**
+ * Tests the example with bare stubs in the faults whose outcome depends on Python's own gRPC
+ * channel.
+ */
 @Tag("soak")
 @Timeout(300)
-class ReadmeMemberIT {
+class StubMemberIT {
     private static final String TOPIC = "orders";
     private static final String GROUP = "billing";
     private static final int PARTITIONS = 3;
@@ -86,7 +89,7 @@ class ReadmeMemberIT {
     private void startMember(ClusterProcesses cluster, TaffrailClient client) throws Exception {
         TaffrailClient.await(
                 client.admin().createTopic(NewTopic.named(TOPIC).withPartitionCount(PARTITIONS)));
-        Path program = Files.writeString(folder.resolve("readme.py"), PrintedCode.groupConsumer());
+        Path program = PythonExamplesIT.EXAMPLES.resolve("group_consumer.py");
         member =
                 Optional.of(
                         Python.program(program, "ipv4:" + cluster.bootstrap(), TOPIC, GROUP)

@@ -1,0 +1,20 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Client for Taffrail, a distributed log service. `taffrail.aio` has the same names for asyncio."""
+
+from taffrail._client import Client, Consumer, Delivery, Reader, connect
+from taffrail._errors import TaffrailError
+from taffrail._records import NewRecord, Record, Stored
+from taffrail._settings import Start
+
+__all__ = [
+    "Client",
+    "Consumer",
+    "Delivery",
+    "NewRecord",
+    "Reader",
+    "Record",
+    "Start",
+    "Stored",
+    "TaffrailError",
+    "connect",
+]

@@ -1,0 +1,251 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Client for programs with threads."""
+
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Self, Unpack
+
+import grpc
+
+from taffrail._inbox import Chunk
+from taffrail._outbox import Batch
+from taffrail._producer import Producer
+from taffrail._records import Data, Headers, NewRecord, Record, Stored, prepare
+from taffrail._retries import Retries
+from taffrail._session import Controls, Session
+from taffrail._settings import MemberOptions, Options, Start, Topics
+from taffrail._subscription import TURN_SECONDS, Subscription
+from taffrail._waiting import run
+from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
+from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
+
+
+def connect(bootstrap: str | None = None, **options: Unpack[Options]) -> "Client":
+    """Connects to a cluster through any of the addresses "host:port,host:port".
+
+    Without addresses, the variables and profiles of the command line name the cluster.
+
+    Raises:
+        ValueError: An option, a profile or a file with credentials is invalid.
+        TaffrailError: No broker answers within `connect_timeout`, or it refuses the credentials.
+    """
+    session = Session(bootstrap, options)
+    run(session.open())
+    return Client(session)
+
+
+class Delivery:
+    """Record that is being sent."""
+
+    __slots__ = ("_batch", "_index", "_producer")
+
+    def __init__(self, producer: Producer, batch: Batch, index: int) -> None:
+        self._producer, self._batch, self._index = producer, batch, index
+
+    def result(self, timeout: float | None = None) -> Stored:
+        """Waits until the record is stored. Raises TaffrailError if it has failed."""
+        return run(self._producer.result(self._batch, self._index, timeout))
+
+
+class Reader:
+    """Records for one loop. Leaving the loop closes the reader."""
+
+    def __init__(self, subscription: Subscription) -> None:
+        self._subscription = subscription
+
+    def __iter__(self) -> Iterator[Record]:
+        """Yields records. Asking for the next one marks the current one as done."""
+        clock = time.monotonic
+        try:
+            while chunk := run(self._subscription.next_chunk()):
+                until = clock() + TURN_SECONDS
+                for record in chunk.records:
+                    chunk.given += 1
+                    yield record
+                    chunk.done += 1
+                    if chunk.interrupted or clock() > until:
+                        break
+        finally:
+            self.close()
+
+    def batches(self) -> Iterator[list[Record]]:
+        """Yields lists of one partition's records. Asking for the next marks a list as done."""
+        try:
+            while chunk := run(self._subscription.next_chunk()):
+                chunk.given = len(chunk.records)
+                yield list(chunk.records)
+                chunk.done = chunk.given
+        finally:
+            self.close()
+
+    def close(self) -> None:
+        """Ends the reading. A member commits the records that are done, and leaves its group."""
+        run(self._subscription.close())
+
+
+class Consumer(Reader, Controls):
+    """Member of a group. It joins when the loop begins."""
+
+    def __init__(self, subscription: Subscription, producer: Producer) -> None:
+        super().__init__(subscription)
+        self._producer = producer
+
+    def commit(self) -> None:
+        """Commits all records that were yielded, and waits until the group has stored that.
+
+        Partitions that this member has lost are left out; their next owner repeats the records.
+        """
+        run(self._subscription.commit())
+
+    def run(
+        self,
+        handler: Callable[[Record], object],
+        *,
+        attempts: int = 3,
+        backoff: float = 1.0,
+        dead_letter: str | None = None,
+    ) -> None:
+        """Calls the handler with each record until `stop`.
+
+        If it raises, it gets the record again after `backoff` seconds, which double each time.
+        After the last attempt, the record is stored in the topic `dead_letter`. Without one, it
+        is logged and skipped.
+        """
+        retries = Retries(self._subscription, self._producer, attempts, backoff, dead_letter)
+        try:
+            run(retries.check())
+            while chunk := run(self._subscription.next_chunk()):
+                until = time.monotonic() + TURN_SECONDS
+                while chunk.goes_on(until - time.monotonic()):
+                    _handle(handler, chunk, retries)
+        finally:
+            self.close()
+
+
+def _handle(handler: Callable[[Record], object], chunk: Chunk, retries: Retries) -> None:
+    chunk.given = chunk.done + 1
+    for attempt in range(1, retries.attempts + 1):
+        try:
+            handler(chunk.records[chunk.done])
+        except Exception as error:
+            if not run(retries.after_failure(chunk, attempt, error)):
+                return
+        else:
+            chunk.done += 1
+            return
+
+
+class Client:
+    """Connection to a cluster, for all threads of a process. Use it in a `with` block."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._producer = session.producer
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *failure: object) -> None:
+        self.close()
+
+    def send(
+        self,
+        topic: str,
+        value: Data | None,
+        *,
+        key: Data | None = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+    ) -> Delivery:
+        """Buffers a record, which is stored once and in order. Blocks while the buffer is full.
+
+        Raises:
+            TaffrailError: The topic does not exist, or the record is too large for it.
+        """
+        producer = self._producer
+        record = prepare(value, key, headers, timestamp_ms)
+        added = producer.offer(topic, record, partition)
+        if added is None:
+            added = run(producer.send(topic, record, partition))
+        return Delivery(producer, *added)
+
+    def append(
+        self,
+        topic: str,
+        records: Sequence[NewRecord],
+        *,
+        partition: int = 0,
+        expected_offset: int | None = None,
+    ) -> Stored:
+        """Stores all records or none, and returns the place of the first.
+
+        Raises:
+            TaffrailError: OFFSET_MISMATCH if the partition does not end at `expected_offset`.
+        """
+        return run(self._producer.append(topic, records, partition, expected_offset))
+
+    def flush(self) -> None:
+        """Waits for all buffered records. Raises a failure that no `result` has reported."""
+        run(self._producer.flush())
+
+    def consume(self, topics: Topics, group: str, **options: Unpack[MemberOptions]) -> Consumer:
+        """Returns a member of a group, which shares the partitions with the other members."""
+        return Consumer(self._session.member(topics, group, options), self._producer)
+
+    def read(
+        self,
+        topic: str,
+        start: Start = "earliest",
+        *,
+        until_end: bool = False,
+        partitions: Sequence[int] = (),
+    ) -> Reader:
+        """Returns a reader without a group. With `until_end`, it waits for no new records."""
+        return Reader(self._session.reader(topic, start, until_end, partitions))
+
+    def create_topic(
+        self,
+        topic: str,
+        partitions: int = 0,
+        *,
+        replicas: int = 0,
+        config: Mapping[str, str] | None = None,
+        exist_ok: bool = False,
+    ) -> None:
+        """Creates a topic. 0 stands for the cluster's default."""
+        run(self._session.create_topic(topic, partitions, replicas, config or {}, exist_ok))
+
+    def add_partitions(self, topic: str, total: int) -> None:
+        """Raises the number of partitions. Keys map to other partitions afterwards."""
+        run(self._session.add_partitions(topic, total))
+
+    def delete_topic(self, topic: str) -> None:
+        run(self._session.delete_topic(topic))
+
+    def list_topics(self) -> list[TopicSummary]:
+        return run(self._session.list_topics())
+
+    def describe_topic(self, topic: str) -> TopicDescription:
+        return run(self._session.describe_topic(topic))
+
+    def list_groups(self) -> list[GroupSummary]:
+        return run(self._session.list_groups())
+
+    def describe_group(self, group: str) -> DescribeGroupResponse:
+        return run(self._session.describe_group(group))
+
+    def reset_group(self, group: str, to: Start, *, topic: str = "") -> None:
+        """Moves a group in one topic or in all of its topics, also while its members run."""
+        run(self._session.reset_group(group, to, topic))
+
+    def delete_group(self, group: str) -> None:
+        run(self._session.delete_group(group))
+
+    def open_channel(self) -> grpc.Channel:
+        """Opens a channel with the present credentials, for the stubs in `taffrail.v1`."""
+        return self._session.connection.open_channel()
+
+    def close(self) -> None:
+        """Flushes, closes all consumers, and ends all threads. Raises what `flush` raises."""
+        run(self._session.close())

@@ -1,0 +1,355 @@
+# SPDX-License-Identifier: Apache-2.0
+"""State of the producer: batches, sequences and slots. No I/O, and no lock of its own."""
+
+import random
+from collections import deque
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field
+from typing import NamedTuple
+
+from taffrail import _errors
+from taffrail._connection import backoff
+from taffrail._errors import TaffrailError
+from taffrail._records import Prepared, compress, murmur2
+from taffrail._settings import Settings
+from taffrail._waiting import Signal
+from taffrail.v1 import log_service_pb2 as log
+from taffrail.v1 import records_pb2 as wire
+
+BATCH_HEADER_BYTES = 94
+STALL_SECONDS = 15  # an open slot gets a response at least every 10 s
+_MAX_IN_FLIGHT = 32  # a broker remembers the offsets of so many batches
+_NEEDS_NEW_EPOCH = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED")
+
+
+class Identity(NamedTuple):
+    producer_id: int
+    epoch: int
+
+
+@dataclass(eq=False, slots=True)
+class Batch:
+    """Records for one partition. It takes more of them until it is sealed."""
+
+    topic: str
+    partition: int
+    created: float
+    base_ms: int
+    max_ms: int
+    records: wire.Records = field(default_factory=wire.Records)
+    count: int = 0
+    size: int = 0
+    sealed: bool = False
+    awaited: bool = False
+    expected_offset: int | None = None
+    payload: tuple[wire.Compression, bytes] | None = None
+    sequence: int | None = None
+    maybe_stored: bool = False
+    done: bool = False
+    offset: int | None = None
+    error: TaffrailError | None = None
+    finished: Signal = field(default_factory=Signal)
+
+
+@dataclass(eq=False)
+class Topic:
+    name: str
+    topic_id: str
+    partition_count: int
+    max_bytes: int  # of the records in a batch
+    described: float
+    gone: bool = False
+    sticky: int = 0  # the partition for records without a key
+    filling: Batch | None = None  # their batch
+    writers: dict[int, "Writer"] = field(default_factory=dict)
+
+
+@dataclass(eq=False)
+class Writer:
+    """Queue of a partition. Its first `sent` batches wait for answers on the slot."""
+
+    topic: Topic
+    partition: int
+    identity: Identity | None  # None until the next stream brings a new epoch
+    queue: deque[Batch] = field(default_factory=deque)
+    next_sequence: int = 0
+    sent: int = 0
+    slot: int = 0
+    max_in_flight: int = 0  # 0 until the slot is open
+    leader_epoch: int | None = None
+    failures: int = 0
+    failing_since: float = 0
+    retry_at: float = 0
+    error: TaffrailError | None = None
+
+
+class Send(NamedTuple):
+    """Batch to send. Its request is built outside the lock, because compression takes time."""
+
+    slot: int
+    batch: Batch
+    identity: Identity
+    sequence: int
+
+    def to_request(self, codec: str) -> log.ProduceRequest:
+        batch = self.batch
+        if batch.payload is None:
+            batch.payload = compress(batch.records.SerializeToString(), codec)
+            batch.records = wire.Records()
+        request = log.ProduceRequest(slot=self.slot, expected_base_offset=batch.expected_offset)
+        request.batches.add(
+            compression=batch.payload[0],
+            records=batch.payload[1],
+            last_offset_delta=batch.count - 1,
+            record_count=batch.count,
+            base_timestamp_ms=batch.base_ms,
+            max_timestamp_ms=batch.max_ms,
+            producer_id=self.identity.producer_id,
+            producer_epoch=self.identity.epoch,
+            base_sequence=self.sequence,
+        )
+        return request
+
+
+class Outbox:
+    """Records that are not acknowledged yet, and the decisions about them (PROTOCOL.md)."""
+
+    def __init__(self, settings: Settings, on_done: Callable[[Batch], None]) -> None:
+        self.topics: dict[str, Topic] = {}
+        self.buffered = 0
+        self.identity: Identity | None = None
+        self.needs_epoch = True
+        self.active: dict[Writer, None] = {}  # writers with batches, in a stable order
+        self._settings = settings
+        self._on_done = on_done
+        self._slots: dict[int, Writer] = {}
+        self._last_slot = 0
+        self._heard = 0.0
+        self._error: TaffrailError | None = None
+
+    # Records
+
+    def learn(self, name: str, topic_id: str, partitions: int, limit: int, now: float) -> None:
+        topic = self.topics.get(name)
+        if topic is None or topic.topic_id != topic_id:  # else the writers keep their sequences
+            topic = self.topics[name] = Topic(name, topic_id, partitions, 0, now)
+            topic.sticky = random.randrange(partitions)
+        topic.partition_count = max(partitions, topic.partition_count)
+        topic.max_bytes, topic.described, topic.gone = limit - BATCH_HEADER_BYTES, now, False
+
+    def _writer(self, topic: Topic, key: bytes | None, partition: int | None) -> Writer:
+        if partition is None and key is not None:
+            partition = (murmur2(key) & 0x7FFFFFFF) % topic.partition_count
+        elif partition is None:
+            partition = self._keyless(topic)
+        writer = topic.writers.get(partition)
+        if writer is None:
+            writer = topic.writers[partition] = Writer(topic, partition, self.identity)
+        return writer
+
+    def _keyless(self, topic: Topic) -> int:
+        """Fills one batch, and then moves to the next partition that works (KIP-480)."""
+        if topic.filling is None or topic.filling.sealed:
+            for _ in range(topic.partition_count):
+                topic.sticky = (topic.sticky + 1) % topic.partition_count
+                writer = topic.writers.get(topic.sticky)
+                if not (writer and writer.queue and writer.failures):
+                    break
+        return topic.sticky
+
+    def add(self, topic: Topic, record: Prepared, partition: int | None, now: float) -> Batch:
+        """Adds a record as the last one of the batch that is returned."""
+        key, _, _, time_ms, size = record
+        writer = self._writer(topic, key, partition)
+        batch = writer.queue[-1] if writer.queue else None
+        limit = min(self._settings.batch_bytes, topic.max_bytes)
+        is_keyless = key is None and partition is None
+        if batch and not batch.sealed and batch.size + size > limit:
+            batch.sealed = True
+            if is_keyless and batch is topic.filling:
+                return self.add(topic, record, partition, now)
+        if batch is None or batch.sealed:
+            batch = self._open_batch(writer, time_ms, now)
+        if is_keyless:
+            topic.filling = batch
+        self._append(batch, record)
+        return batch
+
+    def add_all(
+        self, topic: Topic, records: list[Prepared], partition: int, offset: int | None, now: float
+    ) -> Batch:
+        """Adds records as a batch of their own, which is stored as a whole or not at all."""
+        batch = self._open_batch(self._writer(topic, None, partition), records[0][3], now)
+        for record in records:
+            self._append(batch, record)
+        batch.sealed, batch.expected_offset = True, offset
+        return batch
+
+    def _append(self, batch: Batch, record: Prepared) -> None:
+        key, value, headers, time_ms, size = record
+        added = batch.records.records.add(key=key, value=value)
+        if headers:
+            added.headers.extend(headers)
+        if time_ms != batch.base_ms:
+            added.timestamp_delta_ms = time_ms - batch.base_ms
+            batch.max_ms = max(batch.max_ms, time_ms)
+        batch.count += 1
+        batch.size += size
+        self.buffered += size
+
+    def _open_batch(self, writer: Writer, time_ms: int, now: float) -> Batch:
+        if writer.queue:
+            writer.queue[-1].sealed = True
+        batch = Batch(writer.topic.name, writer.partition, now, time_ms, time_ms)
+        writer.queue.append(batch)
+        self.active[writer] = None
+        return batch
+
+    def pending(self) -> list[Batch]:
+        return [batch for writer in self.active for batch in writer.queue]
+
+    # The stream
+
+    def identify(self, identity: Identity) -> None:
+        self.identity, self.needs_epoch = identity, False
+        for topic in self.topics.values():
+            for writer in topic.writers.values():
+                writer.identity = writer.identity or identity
+
+    def take(self, now: float) -> tuple[list[log.ProduceRequest | Send], float]:
+        """Returns what to send now, and the time at which more may be due."""
+        due = float("inf")
+        work: list[log.ProduceRequest | Send] = []
+        for writer in self.active:
+            if writer.slot:
+                work.extend(self._ready(writer, now))
+                if writer.max_in_flight and not writer.sent:
+                    due = min(due, writer.queue[0].created + self._settings.linger)
+            elif writer.retry_at > now:
+                due = min(due, writer.retry_at)
+            elif writer.identity:
+                work.append(self._open(writer, now))
+        return work, due
+
+    def _open(self, writer: Writer, now: float) -> log.ProduceRequest:
+        if not self._slots:
+            self._heard = now
+        writer.slot = self._last_slot = self._last_slot + 1
+        self._slots[writer.slot] = writer
+        terms = log.ProduceOpen(
+            topic=writer.topic.name,
+            topic_id=writer.topic.topic_id,
+            partition=writer.partition,
+            leader_epoch=writer.leader_epoch,
+        )
+        return log.ProduceRequest(slot=writer.slot, open=terms)
+
+    def _ready(self, writer: Writer, now: float) -> Iterator[Send]:
+        """Yields full batches. Another one keeps growing while the partition awaits an answer."""
+        while writer.identity and writer.sent < min(len(writer.queue), writer.max_in_flight):
+            batch = writer.queue[writer.sent]
+            lingered = batch.awaited or now >= batch.created + self._settings.linger
+            if not batch.sealed and (writer.sent or not lingered):
+                return
+            batch.sealed = True
+            if batch.sequence is None:
+                batch.sequence = writer.next_sequence
+                writer.next_sequence = (writer.next_sequence + batch.count) & 0x7FFFFFFF
+            writer.sent += 1
+            yield Send(writer.slot, batch, writer.identity, batch.sequence)
+
+    def on_response(self, response: log.ProduceResponse, now: float) -> None:
+        self._heard, self._error = now, None
+        writer = self._slots.get(response.slot)
+        if writer and response.HasField("opened"):
+            opened, topic = response.opened, writer.topic
+            writer.max_in_flight = min(opened.max_in_flight, _MAX_IN_FLIGHT)
+            writer.leader_epoch = opened.leader_epoch
+            topic.partition_count = max(opened.partition_count, topic.partition_count)
+            topic.max_bytes = opened.max_batch_bytes - BATCH_HEADER_BYTES
+        for ack in response.acks:
+            if acked := self._slots.get(ack.slot):
+                acked.sent -= 1
+                acked.failures, acked.error = 0, None
+                acked.queue[0].offset = ack.base_offset if ack.HasField("base_offset") else None
+                self._finish(acked, None)
+        if writer and response.HasField("closed"):
+            self._on_closed(writer, _errors.from_status(response.closed), now)
+
+    def _on_closed(self, writer: Writer, error: TaffrailError, now: float) -> None:
+        was_open = writer.sent > 0
+        self._detach(writer, error.reason not in _errors.NOT_STORED)
+        writer.topic.gone |= error.reason == "UNKNOWN_TOPIC"
+        if _errors.is_passing(error) or error.reason in _NEEDS_NEW_EPOCH:
+            writer.failing_since = writer.failing_since if writer.failures else now
+            writer.failures += 1
+            writer.error, writer.retry_at = error, now + backoff(writer.failures, error)
+        if error.reason in _NEEDS_NEW_EPOCH:
+            self._abandon_epoch(writer, error)
+        elif not _errors.is_passing(error):
+            for _ in range(1 if was_open else len(writer.queue)):
+                self._fail_oldest(writer, error)
+
+    def on_stream_end(self, error: TaffrailError) -> None:
+        self._error = error
+        for writer in list(self._slots.values()):
+            self._detach(writer, True)
+        for writer in list(self.active):
+            writer.failures = 0
+            while writer.queue and not _errors.is_passing(error):
+                self._fail_oldest(writer, error)
+
+    def expire(self, now: float) -> bool:
+        """Fails batches whose time is up. Returns whether the stream must be replaced."""
+        stalled = bool(self._slots and self.active) and now - self._heard > STALL_SECONDS
+        timeout = self._settings.delivery_timeout
+        for writer in list(self.active):
+            stalled |= bool(writer.failures) and now - writer.failing_since > STALL_SECONDS
+            while writer.queue and now - writer.queue[0].created > timeout:
+                if writer.sent:
+                    self._detach(writer, True)
+                cause = writer.error or self._error or "the broker does not answer"
+                message = f"not acknowledged within {timeout} s: {cause}"
+                self._fail_oldest(writer, TaffrailError(message, "DEADLINE_EXCEEDED"))
+        return stalled or self.needs_epoch
+
+    # Failures
+
+    def _detach(self, writer: Writer, maybe_stored: bool) -> None:
+        for index in range(writer.sent):
+            writer.queue[index].maybe_stored |= maybe_stored
+        del self._slots[writer.slot]
+        writer.slot = writer.sent = writer.max_in_flight = 0
+
+    def _fail_oldest(self, writer: Writer, error: TaffrailError) -> None:
+        """Gives up on a batch, so that no other record ever gets its sequence in this epoch."""
+        if not writer.queue:
+            return
+        oldest = writer.queue[0]
+        if oldest.maybe_stored:
+            self._abandon_epoch(writer, error)
+            return
+        if oldest.sequence is not None:  # no broker has it, so none has a later one
+            writer.next_sequence = oldest.sequence
+            for batch in writer.queue:
+                batch.sequence = None
+        self._finish(writer, error)
+
+    def _abandon_epoch(self, writer: Writer, error: TaffrailError) -> None:
+        """Fails the batches that may be stored, because a new epoch would store them again."""
+        while writer.queue and writer.queue[0].maybe_stored:
+            self._finish(writer, error)
+        for batch in writer.queue:
+            batch.sequence = None
+        writer.identity, writer.next_sequence, self.needs_epoch = None, 0, True
+
+    def _finish(self, writer: Writer, error: TaffrailError | None) -> None:
+        batch = writer.queue.popleft()
+        if not writer.queue:
+            del self.active[writer]
+        self.buffered -= batch.size
+        batch.error = error and _errors.with_outcome(error, batch.maybe_stored)
+        batch.done = batch.sealed = True
+        if not error:  # a failed batch may still be on its way to the stream
+            batch.payload = None
+        self._on_done(batch)

@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Records, their partitions, and their encoding in batches."""
+
+import struct
+import time
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, NamedTuple, TypeAlias
+
+import cramjam
+
+from taffrail.v1 import records_pb2 as wire
+
+Data: TypeAlias = bytes | str
+Headers: TypeAlias = Mapping[str, Data] | Iterable[tuple[str, Data]]
+Prepared: TypeAlias = tuple[bytes | None, bytes | None, list[wire.Header] | None, int, int]
+"""Key, value, headers, time, and an upper bound of the encoded size."""
+
+_RECORD_OVERHEAD_BYTES = 26  # tags, lengths and the timestamp
+
+
+class Record(NamedTuple):
+    """Record that was read. `value` is None for a tombstone."""
+
+    topic: str
+    partition: int
+    offset: int
+    key: bytes | None
+    value: bytes | None
+    headers: Sequence[tuple[str, bytes]]
+    timestamp_ms: int
+    append_time_ms: int
+    leader_epoch: int
+
+
+class NewRecord(NamedTuple):
+    """Record for `append`. Text is stored as UTF-8."""
+
+    value: Data | None
+    key: Data | None = None
+    headers: Headers | None = None
+    timestamp_ms: int | None = None
+
+
+class Stored(NamedTuple):
+    """Place of a stored record. `offset` is None if the broker confirmed a very late retry."""
+
+    topic: str
+    partition: int
+    offset: int | None
+
+
+def _to_bytes(data: Data | None) -> bytes | None:
+    if isinstance(data, str):
+        return data.encode()
+    if data is None or isinstance(data, bytes):
+        return data
+    if isinstance(data, bytearray | memoryview):
+        return bytes(data)
+    raise TypeError(f"expected bytes, str or None, but found {type(data).__name__}")
+
+
+def prepare(
+    value: Data | None, key: Data | None, headers: Headers | None, time_ms: int | None
+) -> Prepared:
+    """Checks a record, so that adding it to a batch cannot fail halfway."""
+    if type(value) is not bytes:
+        value = _to_bytes(value)
+    if type(key) is not bytes:
+        key = _to_bytes(key)
+    if time_ms is None:
+        time_ms = time.time_ns() // 1_000_000
+    elif not isinstance(time_ms, int) or not 0 <= time_ms < 1 << 62:
+        raise ValueError(f"timestamp_ms must be milliseconds since 1970, but is {time_ms!r}")
+    size = _RECORD_OVERHEAD_BYTES + len(key or b"") + len(value or b"")
+    if headers is None:
+        return key, value, None, time_ms, size
+    pairs = headers.items() if isinstance(headers, Mapping) else headers
+    encoded = [wire.Header(key=name, value=_to_bytes(data)) for name, data in pairs]
+    return key, value, encoded, time_ms, size + sum(5 + each.ByteSize() for each in encoded)
+
+
+def murmur2(key: bytes) -> int:
+    """Returns the hash of Kafka's default partitioner, as an unsigned number."""
+    length = len(key)
+    hashed = 0x9747B28C ^ length
+    for word in struct.unpack_from(f"<{length >> 2}I", key):
+        word = word * 0x5BD1E995 & 0xFFFFFFFF
+        hashed = (hashed * 0x5BD1E995 ^ (word ^ word >> 24) * 0x5BD1E995) & 0xFFFFFFFF
+    if length & 3:
+        hashed = (hashed ^ int.from_bytes(key[length & ~3 :], "little")) * 0x5BD1E995 & 0xFFFFFFFF
+    hashed = (hashed ^ hashed >> 13) * 0x5BD1E995 & 0xFFFFFFFF
+    return hashed ^ hashed >> 15
+
+
+_Coder: TypeAlias = Callable[[bytes], Any]
+_CODECS: dict[str, tuple[wire.Compression, _Coder, _Coder]] = {
+    "gzip": (wire.COMPRESSION_GZIP, cramjam.gzip.compress, cramjam.gzip.decompress),
+    "snappy": (wire.COMPRESSION_SNAPPY, cramjam.snappy.compress_raw, cramjam.snappy.decompress_raw),
+    "lz4": (wire.COMPRESSION_LZ4, cramjam.lz4.compress, cramjam.lz4.decompress),
+    "zstd": (wire.COMPRESSION_ZSTD, cramjam.zstd.compress, cramjam.zstd.decompress),
+}
+_DECOMPRESSORS = {number: decompress for number, _, decompress in _CODECS.values()}
+ACCEPTED = list(_DECOMPRESSORS)
+
+
+def compress(plain: bytes, codec: str) -> tuple[wire.Compression, bytes]:
+    """Returns the records unchanged if they would grow, so that a batch stays within its limit."""
+    if codec in _CODECS:
+        number, compressor, _ = _CODECS[codec]
+        if len(compressed := compressor(plain)) < len(plain):
+            return number, bytes(compressed)
+    return wire.COMPRESSION_NONE, plain
+
+
+def decode(topic: str, partition: int, batches: Iterable[wire.RecordBatch]) -> list[Record]:
+    decoded: list[Record] = []
+    create = tuple.__new__  # twice as fast as the constructor of a named tuple
+    for batch in batches:
+        plain = batch.records
+        if batch.compression > wire.COMPRESSION_NONE:
+            plain = bytes(_DECOMPRESSORS[batch.compression](plain))
+        base_ms, append_ms = batch.base_timestamp_ms, batch.append_time_ms
+        base_offset, epoch = batch.base_offset, batch.leader_epoch
+        has_gaps = batch.record_count <= batch.last_offset_delta
+        offset = base_offset - 1
+        for each in wire.Records.FromString(plain).records:
+            offset += 1
+            if has_gaps and each.HasField("offset_delta"):
+                offset = base_offset + each.offset_delta
+            key = each.key or (b"" if each.HasField("key") else None)
+            value = each.value or (b"" if each.HasField("value") else None)
+            headers = [(h.key, h.value) for h in found] if (found := each.headers) else ()
+            time_ms = base_ms + each.timestamp_delta_ms
+            fields = (topic, partition, offset, key, value, headers, time_ms, append_ms, epoch)
+            decoded.append(create(Record, fields))
+    return decoded

@@ -1,0 +1,190 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Parts of a client that do not depend on the way it waits."""
+
+import os
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any, cast
+
+from taffrail import _errors, _profile
+from taffrail._connection import Connection
+from taffrail._errors import TaffrailError
+from taffrail._inbox import Inbox
+from taffrail._producer import Producer
+from taffrail._settings import MemberOptions, Options, Settings, Start, Topics, start_position
+from taffrail._subscription import Subscription
+from taffrail._waiting import Process, Steps, in_thread, result_of
+from taffrail.v1 import admin_service_pb2 as admin
+from taffrail.v1 import group_service_pb2 as groups
+from taffrail.v1.admin_service_pb2_grpc import AdminServiceStub
+from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
+
+_READ_AHEAD_BYTES = 4 << 20
+
+
+class Session:
+    """Connection, producer and subscriptions of one client. Thread-safe."""
+
+    def __init__(self, bootstrap: str | None, options: Options) -> None:
+        rest = cast(dict[str, Any], dict(options))
+        names = ("tls_ca", "tls_cert", "tls_key", "token_file")
+        files = {name.replace("_", "-"): rest.pop(name, None) for name in names}
+        given = {key: Path(path) for key, path in files.items() if path}
+        profile = _profile.resolve(bootstrap, rest.pop("profile", None), given, os.environ)
+        self._settings = Settings(**rest)
+        self.connection = Connection(profile, self._settings.request_timeout)
+        self.producer = Producer(self.connection, self._settings)
+        self._subscriptions: set[Subscription] = set()
+
+    def open(self) -> Steps[None]:
+        try:
+            yield from self.connection.greet(self._settings.connect_timeout)
+        except BaseException as error:
+            self.connection.close()
+            if isinstance(error, TaffrailError) and error.reason == "UNAVAILABLE":
+                error.message += "; check the address, and whether the cluster uses TLS"
+            raise
+
+    def close(self) -> Steps[None]:
+        if Process.forks != self.connection.forks:
+            return
+        try:
+            for subscription in list(self._subscriptions):
+                subscription.stop()
+            self.producer.refuse_records()
+            try:
+                yield from self.producer.flush()
+            except TaffrailError:
+                yield from self._leave()
+                raise
+            yield from self._leave()
+        finally:
+            self.connection.close()
+            self.producer.stop()
+
+    def _leave(self) -> Steps[None]:
+        for subscription in list(self._subscriptions):
+            yield from subscription.close()
+
+    # Records
+
+    def member(self, topics: Topics, group: str, options: MemberOptions) -> Subscription:
+        if unknown := options.keys() - MemberOptions.__optional_keys__:
+            raise TypeError(f"consume() has no option {unknown.pop()!r}")
+        membership = groups.Membership(
+            group_id=group,
+            topics=[topics] if isinstance(topics, str) else topics,
+            start=start_position(options.get("start", "earliest")),
+            member_id=options.get("member_id"),
+            rejoin_timeout_ms=int(options.get("rejoin_timeout", 0) * 1000),
+            release_timeout_ms=int(options.get("release_timeout", 0) * 1000),
+            client_id="taffrail-python",
+        )
+        terms = groups.ConsumeOpen(membership=membership)
+        return self._subscribe(terms, options.get("auto_commit", True))
+
+    def reader(
+        self, topic: str, start: Start, until_end: bool, partitions: Sequence[int]
+    ) -> Subscription:
+        reader = groups.TopicReader(
+            topic=topic, start=start_position(start), until_end=until_end, partitions=partitions
+        )
+        terms = groups.ConsumeOpen(reader=reader, max_uncommitted_bytes=_READ_AHEAD_BYTES)
+        return self._subscribe(terms, False)
+
+    def _subscribe(self, terms: groups.ConsumeOpen, auto_commit: bool) -> Subscription:
+        timeout = self._settings.request_timeout
+        return Subscription(self.connection, terms, auto_commit, timeout, self._subscriptions)
+
+    # Administration
+
+    def _call(self, request: object, changes: bool = False) -> Steps[Any]:
+        Process.require(self.connection.forks)
+        method = type(request).__name__.removesuffix("Request")
+        stub = GroupServiceStub if "Group" in method else AdminServiceStub
+        return result_of(in_thread(lambda: self.connection.call(stub, method, request, changes)))
+
+    def _pages(self, request: Any) -> Steps[Any]:  # noqa: ANN401
+        """Returns all pages of a list as one."""
+        page = whole = yield from self._call(request)
+        while page.next_page_token:
+            request.page_token = page.next_page_token
+            page = yield from self._call(request)
+            if isinstance(whole, admin.DescribeTopicResponse):
+                page.topic.ClearField("configs")  # every page has them
+            whole.MergeFrom(page)
+        whole.ClearField("next_page_token")
+        return whole
+
+    def create_topic(
+        self, name: str, partitions: int, replicas: int, config: Mapping[str, str], exist_ok: bool
+    ) -> Steps[None]:
+        request = admin.CreateTopicRequest(
+            topic=name, partition_count=partitions, replication_factor=replicas, configs=config
+        )
+        try:
+            yield from self._call(request, True)
+        except TaffrailError as error:
+            if not exist_ok or error.reason != "TOPIC_EXISTS":
+                raise
+
+    def add_partitions(self, name: str, total: int) -> Steps[None]:
+        yield from self._call(
+            admin.CreatePartitionsRequest(topic=name, partition_count=total), True
+        )
+
+    def delete_topic(self, name: str) -> Steps[None]:
+        yield from self._call(admin.DeleteTopicRequest(topic=name), True)
+
+    def list_topics(self) -> Steps[list[admin.TopicSummary]]:
+        return list((yield from self._pages(admin.ListTopicsRequest())).topics)
+
+    def describe_topic(self, name: str) -> Steps[admin.TopicDescription]:
+        request = admin.DescribeTopicRequest(topic=name, include_progress=True)
+        return cast(admin.TopicDescription, (yield from self._pages(request)).topic)
+
+    def list_groups(self) -> Steps[list[groups.GroupSummary]]:
+        return list((yield from self._pages(groups.ListGroupsRequest())).groups)
+
+    def describe_group(self, group: str) -> Steps[groups.DescribeGroupResponse]:
+        return self._pages(groups.DescribeGroupRequest(group_id=group))
+
+    def reset_group(self, group: str, to: Start, topic: str) -> Steps[None]:
+        request = groups.ResetGroupOffsetsRequest(
+            group_id=group, topic=topic, to=start_position(to)
+        )
+        results = (yield from self._call(request, True)).results
+        for result in results:
+            if result.HasField("error"):
+                raise _errors.with_outcome(_errors.from_status(result.error), len(results) > 1)
+
+    def delete_group(self, group: str) -> Steps[None]:
+        yield from self._call(groups.DeleteGroupRequest(group_id=group), True)
+
+
+class Controls:
+    """Methods of a consumer that never wait. Any thread may call them."""
+
+    _subscription: Subscription
+
+    def assignment(self) -> list[tuple[str, int]]:
+        """Returns the topics and numbers of the partitions that this member reads."""
+        return self._subscription.assignment()
+
+    def pause(self, topic: str, partition: int) -> bool:
+        """Holds back a partition's records. Returns False if this member does not have it."""
+        return self._subscription.change(topic, partition, Inbox.pause)
+
+    def resume(self, topic: str, partition: int) -> bool:
+        """Ends a pause. It also ends when the partition moves or the group is reset."""
+        return self._subscription.change(topic, partition, Inbox.resume)
+
+    def seek(self, topic: str, partition: int, offset: int) -> bool:
+        """Continues a partition at an offset. The group's committed position never moves back."""
+        if not 0 <= offset < 1 << 63:
+            raise ValueError(f"the offset must not be negative, but is {offset}")
+        return self._subscription.change(topic, partition, lambda to, each: to.seek(each, offset))
+
+    def stop(self) -> None:
+        """Ends the loop after the current record. Safe in a signal handler."""
+        self._subscription.stop()

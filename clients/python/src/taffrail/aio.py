@@ -1,0 +1,220 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Client for asyncio. It has the names of `taffrail.Client`, which describes them."""
+
+import time
+from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Mapping, Sequence
+from typing import Self, Unpack
+
+import grpc
+
+from taffrail._inbox import Chunk
+from taffrail._outbox import Batch
+from taffrail._producer import Producer
+from taffrail._records import Data, Headers, NewRecord, Record, Stored, prepare
+from taffrail._retries import Retries
+from taffrail._session import Controls, Session
+from taffrail._settings import MemberOptions, Options, Start, Topics
+from taffrail._subscription import TURN_SECONDS, Subscription
+from taffrail._waiting import run_async
+from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
+from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
+
+__all__ = ["Client", "Consumer", "Delivery", "Reader", "connect"]
+
+
+def connect(bootstrap: str | None = None, **options: Unpack[Options]) -> "Client":
+    """Returns a client that connects in `async with`, or when it is awaited."""
+    return Client(Session(bootstrap, options))
+
+
+class Delivery:
+    """Record that is being sent."""
+
+    __slots__ = ("_batch", "_index", "_producer")
+
+    def __init__(self, producer: Producer, batch: Batch, index: int) -> None:
+        self._producer, self._batch, self._index = producer, batch, index
+
+    async def result(self, timeout: float | None = None) -> Stored:
+        return await run_async(self._producer.result(self._batch, self._index, timeout))
+
+
+class Reader:
+    """Records for one loop. Leaving the loop closes the reader."""
+
+    def __init__(self, subscription: Subscription) -> None:
+        self._subscription = subscription
+
+    async def __aiter__(self) -> AsyncIterator[Record]:
+        clock = time.monotonic
+        try:
+            while chunk := await run_async(self._subscription.next_chunk()):
+                until = clock() + TURN_SECONDS
+                for record in chunk.records:
+                    chunk.given += 1
+                    yield record
+                    chunk.done += 1
+                    if chunk.interrupted or clock() > until:
+                        break
+        finally:
+            await self.close()
+
+    async def batches(self) -> AsyncIterator[list[Record]]:
+        try:
+            while chunk := await run_async(self._subscription.next_chunk()):
+                chunk.given = len(chunk.records)
+                yield list(chunk.records)
+                chunk.done = chunk.given
+        finally:
+            await self.close()
+
+    async def close(self) -> None:
+        await run_async(self._subscription.close())
+
+
+class Consumer(Reader, Controls):
+    """Member of a group. It joins when the loop begins."""
+
+    def __init__(self, subscription: Subscription, producer: Producer) -> None:
+        super().__init__(subscription)
+        self._producer = producer
+
+    async def commit(self) -> None:
+        await run_async(self._subscription.commit())
+
+    async def run(
+        self,
+        handler: Callable[[Record], Awaitable[object]],
+        *,
+        attempts: int = 3,
+        backoff: float = 1.0,
+        dead_letter: str | None = None,
+    ) -> None:
+        retries = Retries(self._subscription, self._producer, attempts, backoff, dead_letter)
+        try:
+            await run_async(retries.check())
+            while chunk := await run_async(self._subscription.next_chunk()):
+                until = time.monotonic() + TURN_SECONDS
+                while chunk.goes_on(until - time.monotonic()):
+                    await _handle(handler, chunk, retries)
+        finally:
+            await self.close()
+
+
+async def _handle(
+    handler: Callable[[Record], Awaitable[object]], chunk: Chunk, retries: Retries
+) -> None:
+    chunk.given = chunk.done + 1
+    for attempt in range(1, retries.attempts + 1):
+        try:
+            await handler(chunk.records[chunk.done])
+        except Exception as error:
+            if not await run_async(retries.after_failure(chunk, attempt, error)):
+                return
+        else:
+            chunk.done += 1
+            return
+
+
+class Client:
+    """Connection to a cluster, for all tasks. Use it in `async with`."""
+
+    def __init__(self, session: Session) -> None:
+        self._session = session
+        self._producer = session.producer
+
+    def __await__(self) -> Generator[object, None, Self]:
+        return self.__aenter__().__await__()
+
+    async def __aenter__(self) -> Self:
+        await run_async(self._session.open())
+        return self
+
+    async def __aexit__(self, *failure: object) -> None:
+        await self.close()
+
+    async def send(
+        self,
+        topic: str,
+        value: Data | None,
+        *,
+        key: Data | None = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+    ) -> Delivery:
+        producer = self._producer
+        record = prepare(value, key, headers, timestamp_ms)
+        added = producer.offer(topic, record, partition)
+        if added is None:
+            added = await run_async(producer.send(topic, record, partition))
+        return Delivery(producer, *added)
+
+    async def append(
+        self,
+        topic: str,
+        records: Sequence[NewRecord],
+        *,
+        partition: int = 0,
+        expected_offset: int | None = None,
+    ) -> Stored:
+        return await run_async(self._producer.append(topic, records, partition, expected_offset))
+
+    async def flush(self) -> None:
+        await run_async(self._producer.flush())
+
+    def consume(self, topics: Topics, group: str, **options: Unpack[MemberOptions]) -> Consumer:
+        return Consumer(self._session.member(topics, group, options), self._producer)
+
+    def read(
+        self,
+        topic: str,
+        start: Start = "earliest",
+        *,
+        until_end: bool = False,
+        partitions: Sequence[int] = (),
+    ) -> Reader:
+        return Reader(self._session.reader(topic, start, until_end, partitions))
+
+    async def create_topic(
+        self,
+        topic: str,
+        partitions: int = 0,
+        *,
+        replicas: int = 0,
+        config: Mapping[str, str] | None = None,
+        exist_ok: bool = False,
+    ) -> None:
+        await run_async(
+            self._session.create_topic(topic, partitions, replicas, config or {}, exist_ok)
+        )
+
+    async def add_partitions(self, topic: str, total: int) -> None:
+        await run_async(self._session.add_partitions(topic, total))
+
+    async def delete_topic(self, topic: str) -> None:
+        await run_async(self._session.delete_topic(topic))
+
+    async def list_topics(self) -> list[TopicSummary]:
+        return await run_async(self._session.list_topics())
+
+    async def describe_topic(self, topic: str) -> TopicDescription:
+        return await run_async(self._session.describe_topic(topic))
+
+    async def list_groups(self) -> list[GroupSummary]:
+        return await run_async(self._session.list_groups())
+
+    async def describe_group(self, group: str) -> DescribeGroupResponse:
+        return await run_async(self._session.describe_group(group))
+
+    async def reset_group(self, group: str, to: Start, *, topic: str = "") -> None:
+        await run_async(self._session.reset_group(group, to, topic))
+
+    async def delete_group(self, group: str) -> None:
+        await run_async(self._session.delete_group(group))
+
+    def open_channel(self) -> grpc.Channel:
+        return self._session.connection.open_channel()
+
+    async def close(self) -> None:
+        await run_async(self._session.close())
