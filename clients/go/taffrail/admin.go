@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// NewTopic describes a topic to create. Zero values stand for the cluster's defaults.
+type NewTopic struct {
+	Name       string
+	Partitions int32
+	Replicas   int32
+	Config     map[string]string
+}
+
+// CreateTopic creates a topic. It fails with TOPIC_EXISTS if the name is taken.
+func (c *Client) CreateTopic(ctx context.Context, t NewTopic) error {
+	request := &pb.CreateTopicRequest{Topic: t.Name, PartitionCount: t.Partitions, ReplicationFactor: t.Replicas, Configs: t.Config}
+	_, err := invoke(ctx, c.connection, true, pb.NewAdminServiceClient, pb.AdminServiceClient.CreateTopic, request)
+	return err
+}
+
+// AddPartitions raises the number of partitions to total. Keys map to other partitions afterwards.
+func (c *Client) AddPartitions(ctx context.Context, topic string, total int32) error {
+	request := &pb.CreatePartitionsRequest{Topic: topic, PartitionCount: total}
+	_, err := invoke(ctx, c.connection, true, pb.NewAdminServiceClient, pb.AdminServiceClient.CreatePartitions, request)
+	return err
+}
+
+// DeleteTopic deletes a topic and its records.
+func (c *Client) DeleteTopic(ctx context.Context, topic string) error {
+	request := &pb.DeleteTopicRequest{Topic: topic}
+	_, err := invoke(ctx, c.connection, true, pb.NewAdminServiceClient, pb.AdminServiceClient.DeleteTopic, request)
+	return err
+}
+
+// ListTopics returns all topics that the caller may describe, in the order of their names.
+func (c *Client) ListTopics(ctx context.Context) ([]*pb.TopicSummary, error) {
+	whole, err := allPages(func(token string) (*pb.ListTopicsResponse, error) {
+		request := &pb.ListTopicsRequest{PageToken: token}
+		return invoke(ctx, c.connection, false, pb.NewAdminServiceClient, pb.AdminServiceClient.ListTopics, request)
+	})
+	return whole.GetTopics(), err
+}
+
+// DescribeTopic returns the settings of a topic, and all its partitions with their offsets.
+func (c *Client) DescribeTopic(ctx context.Context, topic string) (*pb.TopicDescription, error) {
+	whole, err := allPages(func(token string) (*pb.DescribeTopicResponse, error) {
+		request := &pb.DescribeTopicRequest{Topic: topic, IncludeProgress: true, PageToken: token}
+		page, err := invoke(ctx, c.connection, false, pb.NewAdminServiceClient, pb.AdminServiceClient.DescribeTopic, request)
+		if err == nil && token != "" {
+			page.Topic.Configs = nil // every page has them
+		}
+		return page, err
+	})
+	return whole.GetTopic(), err
+}
+
+// ListGroups returns all groups that the caller may describe, in the order of their names.
+func (c *Client) ListGroups(ctx context.Context) ([]*pb.GroupSummary, error) {
+	whole, err := allPages(func(token string) (*pb.ListGroupsResponse, error) {
+		request := &pb.ListGroupsRequest{PageToken: token}
+		return invoke(ctx, c.connection, false, pb.NewGroupServiceClient, pb.GroupServiceClient.ListGroups, request)
+	})
+	return whole.GetGroups(), err
+}
+
+// DescribeGroup returns the members of a group, and its position and lag in all partitions.
+func (c *Client) DescribeGroup(ctx context.Context, group string) (*pb.DescribeGroupResponse, error) {
+	whole, err := allPages(func(token string) (*pb.DescribeGroupResponse, error) {
+		request := &pb.DescribeGroupRequest{GroupId: group, PageToken: token}
+		return invoke(ctx, c.connection, false, pb.NewGroupServiceClient, pb.GroupServiceClient.DescribeGroup, request)
+	})
+	if err == nil {
+		whole.NextPageToken = ""
+	}
+	return whole, err
+}
+
+// ResetGroup moves a group in one topic, or in all of its topics if topic is empty. Running members
+// continue at the new positions.
+func (c *Client) ResetGroup(ctx context.Context, group, topic string, to Start) error {
+	request := &pb.ResetGroupOffsetsRequest{GroupId: group, Topic: topic, Target: &pb.ResetGroupOffsetsRequest_To{To: to.proto()}}
+	response, err := invoke(ctx, c.connection, true, pb.NewGroupServiceClient, pb.GroupServiceClient.ResetGroupOffsets, request)
+	for _, result := range response.GetResults() {
+		if result.GetError() != nil {
+			return fromStatus(status.FromProto(result.GetError())).withOutcome(len(response.GetResults()) > 1)
+		}
+	}
+	return err
+}
+
+// DeleteGroup deletes a group that has no members, with its positions.
+func (c *Client) DeleteGroup(ctx context.Context, group string) error {
+	request := &pb.DeleteGroupRequest{GroupId: group}
+	_, err := invoke(ctx, c.connection, true, pb.NewGroupServiceClient, pb.GroupServiceClient.DeleteGroup, request)
+	return err
+}
+
+// invoke calls a method of a service, with retries.
+func invoke[S, Q, R any](
+	ctx context.Context, c *connection, changes bool,
+	stub func(grpc.ClientConnInterface) S,
+	method func(S, context.Context, Q, ...grpc.CallOption) (R, error),
+	request Q,
+) (response R, _ error) {
+	failure := c.retry(ctx, c.timeout, changes, func(ctx context.Context, channel *grpc.ClientConn) (err error) {
+		response, err = method(stub(channel), ctx, request)
+		return err
+	})
+	if failure != nil {
+		return response, failure
+	}
+	return response, nil
+}
+
+type page interface {
+	proto.Message
+	GetNextPageToken() string
+}
+
+// allPages returns all pages of a list as one.
+func allPages[P page](get func(token string) (P, error)) (none P, _ error) {
+	whole, err := get("")
+	for token := whole.GetNextPageToken(); err == nil && token != ""; {
+		var next P
+		if next, err = get(token); err == nil {
+			token = next.GetNextPageToken()
+			proto.Merge(whole, next)
+		}
+	}
+	if err != nil {
+		return none, err
+	}
+	return whole, nil
+}

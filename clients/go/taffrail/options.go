@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// Compression is the codec of the batches that a client sends.
+type Compression int32
+
+// Codecs that a client can write. It reads all that a topic can hold.
+const (
+	NoCompression = Compression(pb.Compression_COMPRESSION_NONE)
+	Gzip          = Compression(pb.Compression_COMPRESSION_GZIP)
+	Snappy        = Compression(pb.Compression_COMPRESSION_SNAPPY)
+	Zstd          = Compression(pb.Compression_COMPRESSION_ZSTD)
+)
+
+// Credentials names the files for a secured cluster. Any of them turns TLS on. They are read again
+// for each new connection.
+type Credentials struct {
+	TLSCA     string // PEM with the CAs of the brokers; empty for those of the system
+	TLSCert   string // PEM with the client's certificate
+	TLSKey    string // PEM with its key
+	TokenFile string // a bearer token
+}
+
+type settings struct {
+	profile         string
+	credentials     Credentials
+	compression     Compression
+	batchBytes      int
+	bufferBytes     int
+	linger          time.Duration
+	deliveryTimeout time.Duration
+	requestTimeout  time.Duration
+	connectTimeout  time.Duration
+	logger          *slog.Logger
+}
+
+// An Option changes a setting of [Connect].
+type Option func(*settings)
+
+// WithProfile uses a profile of the command line, and ignores the variables.
+func WithProfile(name string) Option { return func(s *settings) { s.profile = name } }
+
+// WithCredentials connects to a secured cluster.
+func WithCredentials(files Credentials) Option { return func(s *settings) { s.credentials = files } }
+
+// WithCompression compresses batches. Default: [NoCompression].
+func WithCompression(codec Compression) Option { return func(s *settings) { s.compression = codec } }
+
+// WithBatchBytes sets the size before compression at which a batch is sent. Default: 64 KiB.
+func WithBatchBytes(n int) Option { return func(s *settings) { s.batchBytes = n } }
+
+// WithBufferBytes limits the records that are not acknowledged yet. Default: 32 MiB.
+func WithBufferBytes(n int) Option { return func(s *settings) { s.bufferBytes = n } }
+
+// WithLinger sets the time that a batch of [Client.SendAsync] waits for more. Default: 5 ms.
+func WithLinger(d time.Duration) Option { return func(s *settings) { s.linger = d } }
+
+// WithDeliveryTimeout sets the time after which an unacknowledged record fails. Default: 2 minutes.
+func WithDeliveryTimeout(d time.Duration) Option { return func(s *settings) { s.deliveryTimeout = d } }
+
+// WithRequestTimeout limits an administrative call or a commit, with its retries. Default: 30 s.
+func WithRequestTimeout(d time.Duration) Option { return func(s *settings) { s.requestTimeout = d } }
+
+// WithConnectTimeout limits the time that [Connect] looks for a broker. Default: 10 s.
+func WithConnectTimeout(d time.Duration) Option { return func(s *settings) { s.connectTimeout = d } }
+
+// WithLogger receives warnings, such as skipped records. Default: [slog.Default].
+func WithLogger(logger *slog.Logger) Option { return func(s *settings) { s.logger = logger } }
+
+func newSettings(options []Option) (settings, error) {
+	s := settings{
+		compression:     NoCompression,
+		batchBytes:      64 << 10,
+		bufferBytes:     32 << 20,
+		linger:          5 * time.Millisecond,
+		deliveryTimeout: 2 * time.Minute,
+		requestTimeout:  30 * time.Second,
+		connectTimeout:  10 * time.Second,
+		logger:          slog.Default(),
+	}
+	for _, option := range options {
+		option(&s)
+	}
+	if _, known := codecs[s.compression]; !known && s.compression != NoCompression {
+		return s, fmt.Errorf("there is no compression %d", s.compression)
+	}
+	if min(s.batchBytes, s.bufferBytes) <= 0 || s.linger < 0 ||
+		min(s.deliveryTimeout, s.requestTimeout, s.connectTimeout) <= 0 {
+		return s, errors.New("sizes and timeouts must be positive")
+	}
+	return s, nil
+}
+
+// Start is a position in each partition. Its zero value is the earliest record.
+type Start struct{ at *pb.StartPosition }
+
+// Earliest starts at the oldest record.
+func Earliest() Start { return Start{} }
+
+// Latest starts at the next record that is stored.
+func Latest() Start {
+	return Start{&pb.StartPosition{At: &pb.StartPosition_Anchor{Anchor: pb.Anchor_ANCHOR_LATEST}}}
+}
+
+// AtTime starts at the first record with this time or a later one.
+func AtTime(t time.Time) Start {
+	return Start{&pb.StartPosition{At: &pb.StartPosition_TimestampMs{TimestampMs: t.UnixMilli()}}}
+}
+
+// AtOffset starts at an offset. A new group cannot start there.
+func AtOffset(offset int64) Start {
+	at := &pb.StartPosition_Position{Position: &pb.Position{Offset: offset}}
+	return Start{&pb.StartPosition{At: at}}
+}
+
+// LastRecords starts n offsets before the end.
+func LastRecords(n int64) Start {
+	return Start{&pb.StartPosition{At: &pb.StartPosition_LastRecords{LastRecords: n}}}
+}
+
+func (s Start) proto() *pb.StartPosition {
+	if s.at == nil {
+		return &pb.StartPosition{At: &pb.StartPosition_Anchor{Anchor: pb.Anchor_ANCHOR_EARLIEST}}
+	}
+	return s.at
+}
+
+// ReadOptions selects the records of [Client.Read]. Its zero value reads all, for ever.
+type ReadOptions struct {
+	Start      Start
+	UntilEnd   bool    // ends after the records that exist, instead of waiting for new ones
+	Partitions []int32 // empty for all
+}
+
+type memberSettings struct {
+	membership *pb.Membership
+	manual     bool
+	retry      *Retry
+}
+
+// A ConsumerOption changes a setting of a group's member.
+type ConsumerOption func(*memberSettings)
+
+// StartAt sets where the group starts in topics that it has never read. Default: [Earliest].
+func StartAt(start Start) ConsumerOption {
+	return func(s *memberSettings) { s.membership.Start = start.proto() }
+}
+
+// ManualCommit commits records only in [Consumer.Commit].
+func ManualCommit() ConsumerOption { return func(s *memberSettings) { s.manual = true } }
+
+// StaticMember names the member, so that it keeps its partitions if it returns within rejoin.
+func StaticMember(id string, rejoin time.Duration) ConsumerOption {
+	return func(s *memberSettings) {
+		s.membership.MemberId, s.membership.RejoinTimeoutMs = id, milliseconds(rejoin)
+	}
+}
+
+// ReleaseTimeout limits the time for a record whose partition must move. Default: 1 minute.
+func ReleaseTimeout(d time.Duration) ConsumerOption {
+	return func(s *memberSettings) { s.membership.ReleaseTimeoutMs = milliseconds(d) }
+}
+
+// Retrying repeats a record whose handler fails, and then continues with the next record.
+func Retrying(retry Retry) ConsumerOption { return func(s *memberSettings) { s.retry = &retry } }
+
+func milliseconds(d time.Duration) int32 { return int32(min(d.Milliseconds(), 1<<31-1)) }

@@ -1,0 +1,431 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+const (
+	batchHeaderBytes = 94
+	maxInFlight      = 32               // a broker remembers the offsets of so many batches
+	stallTimeout     = 15 * time.Second // an open slot gets a response at least every 10 s
+	unnumbered       = -1
+)
+
+// identity is the id and epoch of an idempotent producer. Its zero value is none.
+type identity struct {
+	producerID int64
+	epoch      int32
+}
+
+// batch holds records for one partition. It takes more of them until it is sealed.
+type batch struct {
+	place          Stored // of the first record
+	created        time.Time
+	baseMs, maxMs  int64
+	count, size    int
+	sealed         bool
+	awaited        bool
+	unobserved     bool // no caller learns the result of one of its records
+	expectedOffset *int64
+	sequence       int32
+	maybeStored    bool
+	callbacks      []callback
+	err            *Error
+	done           chan struct{}
+
+	records     []byte
+	compression Compression
+	compressing sync.Once
+}
+
+type callback struct {
+	index int
+	call  func(Stored, error)
+}
+
+func (b *batch) result(index int) (Stored, error) {
+	if b.err != nil {
+		return Stored{}, b.err
+	}
+	place := b.place
+	if place.Offset >= 0 {
+		place.Offset += int64(index)
+	}
+	return place, nil
+}
+
+type topic struct {
+	name, id   string
+	partitions int32
+	maxBytes   int // of the records in a batch
+	described  time.Time
+	gone       bool
+	sticky     int32  // the partition for records without a key
+	filling    *batch // their batch
+	writers    map[int32]*writer
+}
+
+// writer is the queue of a partition. Its first sent batches wait for answers on the slot.
+type writer struct {
+	topic        *topic
+	partition    int32
+	identity     identity // none until the next stream brings a new epoch
+	queue        []*batch
+	lastBytes    int // size of the batch before, a guess for the next
+	nextSequence int32
+	sent         int
+	slot         uint32
+	maxInFlight  int // 0 until the slot is open
+	leaderEpoch  *int32
+	failures     int
+	failingSince time.Time
+	retryAt      time.Time
+	err          *Error
+}
+
+// step is a request. Its batch is added outside the lock, because compression takes time.
+type step struct {
+	request  *pb.ProduceRequest
+	batch    *batch
+	identity identity
+	sequence int32
+}
+
+func (s step) complete(codec Compression) *pb.ProduceRequest {
+	if b := s.batch; b != nil {
+		b.compressing.Do(func() { b.compression, b.records = compress(b.records, codec) })
+		s.request.ExpectedBaseOffset = b.expectedOffset
+		s.request.Batches = []*pb.RecordBatch{{
+			Compression:     pb.Compression(b.compression),
+			Records:         b.records,
+			LastOffsetDelta: int32(b.count - 1),
+			RecordCount:     int32(b.count),
+			BaseTimestampMs: b.baseMs,
+			MaxTimestampMs:  b.maxMs,
+			ProducerId:      s.identity.producerID,
+			ProducerEpoch:   s.identity.epoch,
+			BaseSequence:    s.sequence,
+		}}
+	}
+	return s.request
+}
+
+// outbox holds the records that are not acknowledged yet, and decides about them (PROTOCOL.md). It
+// does no I/O, and has no lock of its own.
+type outbox struct {
+	settings   settings
+	topics     map[string]*topic
+	buffered   int
+	identity   identity
+	needsEpoch bool
+	active     map[*writer]bool // writers with batches
+	slots      map[uint32]*writer
+	lastSlot   uint32
+	heard      time.Time
+	err        *Error
+	onDone     func(*batch)
+}
+
+func newOutbox(s settings, onDone func(*batch)) *outbox {
+	return &outbox{
+		settings:   s,
+		topics:     map[string]*topic{},
+		needsEpoch: true,
+		active:     map[*writer]bool{},
+		slots:      map[uint32]*writer{},
+		onDone:     onDone,
+	}
+}
+
+func (o *outbox) learn(name, id string, partitions int32, limit int, now time.Time) {
+	t := o.topics[name]
+	if t == nil || t.id != id { // otherwise the writers keep their sequences
+		t = &topic{name: name, id: id, sticky: rand.N(partitions), writers: map[int32]*writer{}}
+		o.topics[name] = t
+	}
+	t.partitions = max(t.partitions, partitions)
+	t.maxBytes, t.described, t.gone = limit-batchHeaderBytes, now, false
+}
+
+// add appends a record as the last one of the batch that it returns.
+func (o *outbox) add(t *topic, r *Record, size int, now time.Time) *batch {
+	partition, isKeyless := r.Partition, r.Key == nil && !r.Pinned
+	limit := min(o.settings.batchBytes, t.maxBytes)
+	if isKeyless {
+		if t.filling != nil && t.filling.size+size > limit {
+			t.filling.sealed = true
+		}
+		partition = t.keyless()
+	} else if !r.Pinned {
+		partition = int32(murmur2(r.Key)&0x7fffffff) % t.partitions
+	}
+	w := o.writer(t, partition)
+	var b *batch
+	if len(w.queue) > 0 {
+		b = w.queue[len(w.queue)-1]
+	}
+	if b == nil || b.sealed || b.size+size > limit {
+		b = o.openBatch(w, now)
+	}
+	if isKeyless {
+		t.filling = b
+	}
+	o.append(b, r, size, now)
+	w.lastBytes = max(w.lastBytes/2, len(b.records))
+	return b
+}
+
+// keyless fills one batch, and then moves to the next partition that works (KIP-480).
+func (t *topic) keyless() int32 {
+	if t.filling == nil || t.filling.sealed {
+		for range t.partitions {
+			t.sticky = (t.sticky + 1) % t.partitions
+			if w := t.writers[t.sticky]; w == nil || len(w.queue) == 0 || w.failures == 0 {
+				break
+			}
+		}
+	}
+	return t.sticky
+}
+
+func (o *outbox) writer(t *topic, partition int32) *writer {
+	w := t.writers[partition]
+	if w == nil {
+		w = &writer{topic: t, partition: partition, identity: o.identity}
+		t.writers[partition] = w
+	}
+	return w
+}
+
+func (o *outbox) openBatch(w *writer, now time.Time) *batch {
+	if len(w.queue) > 0 {
+		w.queue[len(w.queue)-1].sealed = true
+	}
+	b := &batch{
+		place:    Stored{w.topic.name, w.partition, -1},
+		created:  now,
+		sequence: unnumbered,
+		records:  make([]byte, 0, min(w.lastBytes+w.lastBytes/8, o.settings.batchBytes)),
+		done:     make(chan struct{}),
+	}
+	w.queue = append(w.queue, b)
+	o.active[w] = true
+	return b
+}
+
+func (o *outbox) append(b *batch, r *Record, size int, now time.Time) {
+	if !r.Timestamp.IsZero() {
+		now = r.Timestamp
+	}
+	timeMs := now.UnixMilli()
+	if b.count == 0 {
+		b.baseMs = timeMs
+	}
+	b.records = r.appendTo(b.records, timeMs-b.baseMs)
+	b.maxMs = max(b.maxMs, timeMs)
+	b.count++
+	b.size += size
+	o.buffered += size
+}
+
+func (o *outbox) identify(id identity) {
+	o.identity, o.needsEpoch = id, false
+	for _, t := range o.topics {
+		for _, w := range t.writers {
+			if w.identity == (identity{}) {
+				w.identity = id
+			}
+		}
+	}
+}
+
+// take returns what to send now, and the time until more may be due.
+func (o *outbox) take(now time.Time) (steps []step, due time.Duration) {
+	due = time.Hour
+	for w := range o.active {
+		switch {
+		case w.identity == identity{}:
+		case w.slot != 0:
+			steps = o.appendReady(steps, w, now)
+			if w.maxInFlight > 0 && w.sent == 0 {
+				due = min(due, o.settings.linger-now.Sub(w.queue[0].created))
+			}
+		case w.retryAt.After(now):
+			due = min(due, w.retryAt.Sub(now))
+		default:
+			steps = append(steps, step{request: o.open(w, now)})
+		}
+	}
+	return steps, due
+}
+
+func (o *outbox) open(w *writer, now time.Time) *pb.ProduceRequest {
+	if len(o.slots) == 0 {
+		o.heard = now
+	}
+	o.lastSlot++
+	w.slot, o.slots[o.lastSlot] = o.lastSlot, w
+	return &pb.ProduceRequest{Slot: w.slot, Open: &pb.ProduceOpen{
+		Topic: w.topic.name, TopicId: w.topic.id, Partition: w.partition, LeaderEpoch: w.leaderEpoch,
+	}}
+}
+
+// appendReady adds full batches. Another one keeps growing while the partition awaits an answer.
+func (o *outbox) appendReady(steps []step, w *writer, now time.Time) []step {
+	for ; w.sent < min(len(w.queue), w.maxInFlight); w.sent++ {
+		b := w.queue[w.sent]
+		lingered := b.awaited || now.Sub(b.created) >= o.settings.linger
+		if !b.sealed && (w.sent > 0 || !lingered) {
+			break
+		}
+		b.sealed = true
+		if b.sequence == unnumbered {
+			b.sequence = w.nextSequence
+			w.nextSequence = (w.nextSequence + int32(b.count)) & 0x7fffffff
+		}
+		steps = append(steps, step{&pb.ProduceRequest{Slot: w.slot}, b, w.identity, b.sequence})
+	}
+	return steps
+}
+
+func (o *outbox) onResponse(response *pb.ProduceResponse, now time.Time) {
+	o.heard, o.err = now, nil
+	w := o.slots[response.GetSlot()]
+	if opened := response.GetOpened(); w != nil && opened != nil {
+		w.maxInFlight = min(int(opened.GetMaxInFlight()), maxInFlight)
+		w.leaderEpoch = &opened.LeaderEpoch
+		w.topic.partitions = max(w.topic.partitions, opened.GetPartitionCount())
+		w.topic.maxBytes = int(opened.GetMaxBatchBytes()) - batchHeaderBytes
+	}
+	for _, ack := range response.GetAcks() {
+		if acked := o.slots[ack.GetSlot()]; acked != nil && acked.sent > 0 {
+			acked.sent--
+			acked.failures, acked.err = 0, nil
+			if ack.BaseOffset != nil {
+				acked.queue[0].place.Offset = ack.GetBaseOffset()
+			}
+			o.finish(acked, nil)
+		}
+	}
+	if w != nil && response.GetClosed() != nil {
+		o.onClosed(w, fromStatus(status.FromProto(response.GetClosed())), now)
+	}
+}
+
+func (o *outbox) onClosed(w *writer, err *Error, now time.Time) {
+	hadSent := w.sent > 0
+	o.detach(w, !err.storedNothing())
+	w.topic.gone = w.topic.gone || err.Reason == "UNKNOWN_TOPIC"
+	if err.isPassing() || err.needsNewEpoch() {
+		if w.failures++; w.failures == 1 {
+			w.failingSince = now
+		}
+		w.err, w.retryAt = err, now.Add(err.backoff(w.failures))
+	}
+	switch {
+	case err.needsNewEpoch():
+		o.abandonEpoch(w, err)
+	case err.isPassing():
+	case hadSent:
+		o.failOldest(w, err)
+	default:
+		o.failAll(w, err)
+	}
+}
+
+func (o *outbox) onStreamEnd(err *Error) {
+	o.err = err
+	for _, w := range o.slots {
+		o.detach(w, true)
+	}
+	for w := range o.active {
+		if w.failures = 0; !err.isPassing() {
+			o.failAll(w, err)
+		}
+	}
+}
+
+// expire fails batches whose time is up, and reports whether the stream must be replaced.
+func (o *outbox) expire(now time.Time) bool {
+	stalled := len(o.slots) > 0 && len(o.active) > 0 && now.Sub(o.heard) > stallTimeout
+	for w := range o.active {
+		stalled = stalled || (w.failures > 0 && now.Sub(w.failingSince) > stallTimeout)
+		for len(w.queue) > 0 && now.Sub(w.queue[0].created) > o.settings.deliveryTimeout {
+			if w.sent > 0 {
+				o.detach(w, true)
+			}
+			cause := "the broker does not answer"
+			if last := cmp.Or(w.err, o.err); last != nil {
+				cause = last.Reason + ": " + last.Message
+			}
+			timeout := o.settings.deliveryTimeout
+			o.failOldest(w, newError(codes.DeadlineExceeded, "", "not acknowledged within %v: %s", timeout, cause))
+		}
+	}
+	return stalled || o.needsEpoch
+}
+
+func (o *outbox) detach(w *writer, maybeStored bool) {
+	for _, b := range w.queue[:w.sent] {
+		b.maybeStored = b.maybeStored || maybeStored
+	}
+	delete(o.slots, w.slot)
+	w.slot, w.sent, w.maxInFlight = 0, 0, 0
+}
+
+func (o *outbox) failAll(w *writer, err *Error) {
+	for len(w.queue) > 0 {
+		o.failOldest(w, err)
+	}
+}
+
+// failOldest gives up on a batch, so that no other record ever gets its sequence in this epoch.
+func (o *outbox) failOldest(w *writer, err *Error) {
+	oldest := w.queue[0]
+	if oldest.maybeStored {
+		o.abandonEpoch(w, err)
+		return
+	}
+	if oldest.sequence != unnumbered { // no broker has it, so none has a later one
+		w.renumberFrom(oldest.sequence)
+	}
+	o.finish(w, err)
+}
+
+// abandonEpoch fails the batches that may be stored, because a new epoch would store them again.
+func (o *outbox) abandonEpoch(w *writer, err *Error) {
+	for len(w.queue) > 0 && w.queue[0].maybeStored {
+		o.finish(w, err)
+	}
+	w.renumberFrom(0)
+	w.identity, o.needsEpoch = identity{}, true
+}
+
+func (w *writer) renumberFrom(sequence int32) {
+	w.nextSequence = sequence
+	for _, b := range w.queue {
+		b.sequence = unnumbered
+	}
+}
+
+func (o *outbox) finish(w *writer, err *Error) {
+	b := w.queue[0]
+	w.queue[0], w.queue = nil, w.queue[1:]
+	if len(w.queue) == 0 {
+		delete(o.active, w)
+	}
+	if b.sealed = true; err != nil {
+		b.err = err.withOutcome(b.maybeStored)
+	}
+	o.onDone(b)
+}

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc/codes"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// script plays what a real broker does only after days.
+type script struct {
+	*outbox
+	t   *testing.T
+	now time.Time
+}
+
+func newScript(t *testing.T, firstSequence int32) *script {
+	s := &script{newOutbox(must(newSettings(nil)), func(*batch) {}), t, time.Unix(1, 0)}
+	s.learn("t", "id", 1, 1<<20, s.now)
+	s.identify(identity{7, 0})
+	s.writer(s.topics["t"], 0).nextSequence = firstSequence
+	return s
+}
+
+func (s *script) addBatch(count int) (b *batch) {
+	for range count {
+		b = s.add(s.topics["t"], &Record{Pinned: true}, 30, s.now)
+	}
+	b.sealed = true
+	return b
+}
+
+// expectSent opens the slot, and compares the epoch and the sequence of each batch.
+func (s *script) expectSent(want ...int32) {
+	s.t.Helper()
+	s.now = s.now.Add(time.Second)
+	s.take(s.now)
+	s.onResponse(&pb.ProduceResponse{Slot: s.lastSlot, Opened: &pb.Opened{MaxInFlight: 2, MaxBatchBytes: 1 << 20}}, s.now)
+	steps, _ := s.take(s.now)
+	var got []int32
+	for _, each := range steps {
+		got = append(got, each.identity.epoch, each.sequence)
+	}
+	if !slices.Equal(got, want) {
+		s.t.Errorf("sent %v, want %v", got, want)
+	}
+}
+
+func (s *script) forgetProducer() {
+	closed := statusOf("UNKNOWN_PRODUCER", "FAILED_PRECONDITION", false).Proto()
+	if s.onResponse(&pb.ProduceResponse{Slot: s.lastSlot, Closed: closed}, s.now); !s.expire(s.now) {
+		s.t.Error("no new stream brings a new epoch")
+	}
+	s.identify(identity{7, 1})
+}
+
+func TestSequencesWrapAndTheBrokersLimitHolds(t *testing.T) {
+	s := newScript(t, 1<<31-2)
+	s.addBatch(3)
+	s.addBatch(1)
+	s.addBatch(1)
+	s.expectSent(0, 1<<31-2, 0, 1)
+}
+
+func TestAForgottenProducerSendsAgainInANewEpoch(t *testing.T) {
+	s := newScript(t, 40)
+	s.addBatch(2)
+	s.addBatch(1)
+	s.expectSent(0, 40, 0, 42)
+	s.forgetProducer()
+	s.expectSent(1, 0, 1, 2)
+}
+
+func TestAForgottenProducerDoesNotRepeatWhatMayBeStored(t *testing.T) {
+	s := newScript(t, 0)
+	doubtful := s.addBatch(2)
+	s.expectSent(0, 0)
+	s.onStreamEnd(newError(codes.Unavailable, "", "reset"))
+	s.addBatch(1)
+	s.expectSent(0, 0, 0, 2)
+	s.forgetProducer()
+	s.expectSent(1, 0)
+	if doubtful.err == nil || !doubtful.err.MaybeStored {
+		t.Errorf("the first batch ended with %v", doubtful.err)
+	}
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"encoding/binary"
+	"errors"
+	"time"
+	"unicode/utf8"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// Record is a record to send, or one that was read.
+type Record struct {
+	Key     []byte // nil if the record has none; an empty key is a key
+	Value   []byte // nil for a tombstone
+	Headers []Header
+	// Timestamp is the producer's time. If it is zero, sending uses the present.
+	Timestamp time.Time
+	Partition int32
+	// Pinned sends the record to Partition. Otherwise the key chooses the partition.
+	Pinned bool
+
+	// Only records that were read have the remaining fields.
+	LeaderEpoch int32
+	Topic       string
+	Offset      int64
+	AppendTime  time.Time
+}
+
+// Header is a name and a value that are stored with a record. Names may repeat.
+type Header struct {
+	Key   string
+	Value []byte
+}
+
+// Stored is the place of a record. Offset is -1 if the broker confirmed a very late retry.
+type Stored struct {
+	Topic     string
+	Partition int32
+	Offset    int64
+}
+
+// murmur2 returns the hash of Kafka's default partitioner.
+func murmur2(key []byte) uint32 {
+	const multiplier = 0x5bd1e995
+	hash := 0x9747b28c ^ uint32(len(key))
+	for ; len(key) >= 4; key = key[4:] {
+		word := binary.LittleEndian.Uint32(key) * multiplier
+		hash = hash*multiplier ^ (word^word>>24)*multiplier
+	}
+	if len(key) > 0 {
+		var last [4]byte
+		copy(last[:], key)
+		hash = (hash ^ binary.LittleEndian.Uint32(last[:])) * multiplier
+	}
+	hash = (hash ^ hash>>13) * multiplier
+	return hash ^ hash>>15
+}
+
+// Records are encoded by hand, because generated code would allocate and copy each one.
+
+// size checks the record, and returns an upper bound of its encoded size.
+func (r *Record) size() (int, error) {
+	size := 26 + len(r.Key) + len(r.Value) // tags, lengths and the timestamp
+	for _, header := range r.Headers {
+		if !utf8.ValidString(header.Key) {
+			return 0, errors.New("taffrail: the name of a header must be valid UTF-8")
+		}
+		size += 1 + protowire.SizeBytes(header.size())
+	}
+	if !r.Timestamp.IsZero() && r.Timestamp.Unix() < 0 {
+		return 0, errors.New("taffrail: a timestamp must not be before 1970")
+	}
+	return size, nil
+}
+
+func (h Header) size() int {
+	return fieldSize(len(h.Key) > 0, len(h.Key)) + fieldSize(len(h.Value) > 0, len(h.Value))
+}
+
+func fieldSize(present bool, length int) int {
+	if !present {
+		return 0
+	}
+	return 1 + protowire.SizeBytes(length)
+}
+
+func appendField[T string | []byte](to []byte, number protowire.Number, present bool, data T) []byte {
+	if !present {
+		return to
+	}
+	return append(appendLength(to, number, len(data)), data...)
+}
+
+func appendLength(to []byte, number protowire.Number, length int) []byte {
+	return protowire.AppendVarint(append(to, byte(number)<<3|byte(protowire.BytesType)), uint64(length))
+}
+
+// appendTo adds the record to an encoded Records message.
+func (r *Record) appendTo(to []byte, deltaMs int64) []byte {
+	size := fieldSize(r.Key != nil, len(r.Key)) + fieldSize(r.Value != nil, len(r.Value))
+	for _, header := range r.Headers {
+		size += fieldSize(true, header.size())
+	}
+	delta := protowire.EncodeZigZag(deltaMs)
+	if delta != 0 {
+		size += 1 + protowire.SizeVarint(delta)
+	}
+	to = appendField(appendLength(to, 1, size), 1, r.Key != nil, r.Key)
+	to = appendField(to, 2, r.Value != nil, r.Value)
+	for _, header := range r.Headers {
+		to = appendField(appendLength(to, 3, header.size()), 1, len(header.Key) > 0, header.Key)
+		to = appendField(to, 2, len(header.Value) > 0, header.Value)
+	}
+	if delta != 0 {
+		to = protowire.AppendVarint(protowire.AppendTag(to, 4, protowire.VarintType), delta)
+	}
+	return to
+}
+
+// fields walks over an encoded message. It stops at the end, or with a negative length.
+type fields struct {
+	rest   []byte
+	number protowire.Number
+	bytes  []byte
+	varint uint64
+	length int
+}
+
+func (f *fields) next() bool {
+	if len(f.rest) == 0 {
+		return false
+	}
+	var kind protowire.Type
+	if f.number, kind, f.length = protowire.ConsumeTag(f.rest); f.length < 0 {
+		return false
+	}
+	switch f.rest = f.rest[f.length:]; kind {
+	case protowire.BytesType:
+		f.bytes, f.length = protowire.ConsumeBytes(f.rest)
+		f.bytes = f.bytes[:len(f.bytes):len(f.bytes)] // an append must not change the next record
+	case protowire.VarintType:
+		f.varint, f.length = protowire.ConsumeVarint(f.rest)
+	default:
+		f.length = protowire.ConsumeFieldValue(f.number, kind, f.rest)
+	}
+	if f.length >= 0 {
+		f.rest = f.rest[f.length:]
+	}
+	return f.length >= 0
+}
+
+// decode returns the records of batches. Their keys and values share the batches' memory.
+func decode(topic string, partition int32, batches []*pb.RecordBatch) ([]Record, error) {
+	count := 0
+	for _, batch := range batches {
+		count += int(batch.GetRecordCount())
+	}
+	records := make([]Record, 0, min(max(count, 0), 1<<20))
+	for _, batch := range batches {
+		plain, err := decompress(batch)
+		if err != nil {
+			return nil, err
+		}
+		blank := Record{Topic: topic, Partition: partition, LeaderEpoch: batch.GetLeaderEpoch()}
+		blank.Offset, blank.AppendTime = batch.GetBaseOffset(), time.UnixMilli(batch.GetAppendTimeMs())
+		list := fields{rest: plain}
+		for list.next() {
+			if list.number != 1 {
+				continue
+			}
+			records = append(records, blank)
+			record := &records[len(records)-1]
+			if err := record.parse(list.bytes, batch); err != nil {
+				return nil, err
+			}
+			blank.Offset = record.Offset + 1
+		}
+		if list.length < 0 {
+			return nil, protowire.ParseError(list.length)
+		}
+	}
+	return records, nil
+}
+
+func (r *Record) parse(encoded []byte, batch *pb.RecordBatch) error {
+	timeMs := batch.GetBaseTimestampMs()
+	field := fields{rest: encoded}
+	for field.next() {
+		switch field.number {
+		case 1:
+			r.Key = field.bytes
+		case 2:
+			r.Value = field.bytes
+		case 3:
+			r.Headers = append(r.Headers, parseHeader(field.bytes))
+		case 4:
+			timeMs += protowire.DecodeZigZag(field.varint)
+		case 5:
+			r.Offset = batch.GetBaseOffset() + int64(field.varint)
+		}
+	}
+	r.Timestamp = time.UnixMilli(timeMs)
+	return protowire.ParseError(field.length)
+}
+
+func parseHeader(encoded []byte) (header Header) {
+	for field := (fields{rest: encoded}); field.next(); {
+		switch field.number {
+		case 1:
+			header.Key = string(field.bytes)
+		case 2:
+			header.Value = field.bytes
+		}
+	}
+	return header
+}
