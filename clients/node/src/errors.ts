@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+import { fromBinary } from "@bufbuild/protobuf";
+import { anyUnpack } from "@bufbuild/protobuf/wkt";
+import { type ServiceError, status as Code } from "@grpc/grpc-js";
+import { ErrorInfoSchema, RetryInfoSchema } from "./generated/google/rpc/error_details_pb.js";
+import { type Status, StatusSchema } from "./generated/google/rpc/status_pb.js";
+
+const PASSING = ["CANCELLED", "INTERNAL", "UNKNOWN", "RESOURCE_EXHAUSTED", "STALE_EPOCH", "WRONG_CLUSTER"];
+const NEEDS_NEW_EPOCH = ["UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED"];
+const NOT_STORED = [
+  ...NEEDS_NEW_EPOCH,
+  ...["BATCH_TOO_LARGE", "DISK_FULL", "INVALID_ARGUMENT", "INVALID_BATCH", "NOT_ENOUGH_REPLICAS"],
+  ...["OFFSET_MISMATCH", "OVERLOADED", "STALE_EPOCH", "UNKNOWN_TOPIC", "UNSUPPORTED_FORMAT"],
+];
+
+/** Failure of a call or of a record. */
+export class TaffrailError extends Error {
+  override readonly name = "TaffrailError";
+
+  constructor(
+    /** The message without the reason. */
+    readonly details: string,
+    /** Name of the gRPC status code. */
+    readonly code: string,
+    /** Name from the API's table of errors, such as UNKNOWN_TOPIC. Without one, the code. */
+    readonly reason: string = code,
+    /** Details of the reason, such as `log_end_offset`. */
+    readonly metadata: Readonly<Record<string, string>> = {},
+    /** Whether the records or the change may have been stored nevertheless. */
+    readonly maybeStored: boolean = false,
+    /** Time that the broker asked the client to wait. */
+    readonly retryAfterMs?: number,
+  ) {
+    super(`${reason}: ${details}`);
+  }
+}
+
+export function withOutcome(error: TaffrailError, maybeStored: boolean): TaffrailError {
+  const { details, code, reason, metadata, retryAfterMs } = error;
+  return new TaffrailError(details, code, reason, metadata, maybeStored, retryAfterMs);
+}
+
+export function closed(): TaffrailError {
+  return new TaffrailError("the client is closed", "FAILED_PRECONDITION", "CLIENT_CLOSED");
+}
+
+/** Returns whether the same request may succeed later, perhaps at another broker. */
+export function isPassing(error: TaffrailError): boolean {
+  return (
+    ["UNAVAILABLE", "DEADLINE_EXCEEDED"].includes(error.code) ||
+    PASSING.includes(error.reason) ||
+    error.retryAfterMs !== undefined ||
+    "token_expired_at" in error.metadata
+  );
+}
+
+/** Returns whether the reason proves that the attempt stored nothing. */
+export function storedNothing(error: TaffrailError): boolean {
+  return NOT_STORED.includes(error.reason);
+}
+
+export function needsNewEpoch(error: TaffrailError): boolean {
+  return NEEDS_NEW_EPOCH.includes(error.reason);
+}
+
+/** Returns the time to wait after so many failures in a row. */
+export function backoffMs(failures: number, error: TaffrailError): number {
+  return Math.max(error.retryAfterMs ?? 0, (1 + Math.random()) * 12.5 * 2 ** Math.min(failures, 5));
+}
+
+export function fromStatus(status: Status): TaffrailError {
+  const infos = status.details.map((detail) => anyUnpack(detail, ErrorInfoSchema));
+  const info = infos.find((each) => each?.domain === "taffrail.io");
+  const delay = status.details.map((detail) => anyUnpack(detail, RetryInfoSchema)?.retryDelay).find(Boolean);
+  const retryAfterMs = delay && Number(delay.seconds) * 1000 + delay.nanos / 1e6;
+  const code = Code[status.code] ?? "UNKNOWN";
+  return new TaffrailError(status.message, code, info?.reason, info?.metadata, false, retryAfterMs);
+}
+
+export function fromCall(failure: ServiceError, address: string): TaffrailError {
+  const [details] = failure.metadata.get("grpc-status-details-bin");
+  return details instanceof Uint8Array
+    ? fromStatus(fromBinary(StatusSchema, details))
+    : new TaffrailError(`${address}: ${failure.details}`, Code[failure.code] ?? "UNKNOWN");
+}
+
+/** Returns an unexpected exception as a final failure, so that no caller waits for ever. */
+export function asFailure(thrown: unknown): TaffrailError {
+  return thrown instanceof TaffrailError ? thrown : new TaffrailError(String(thrown), "ABORTED");
+}

@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { MessageInitShape } from "@bufbuild/protobuf";
+import { murmur2, type Prepared, RecordsWriter } from "./codec.js";
+import {
+  backoffMs,
+  fromStatus,
+  isPassing,
+  needsNewEpoch,
+  storedNothing,
+  TaffrailError,
+  withOutcome,
+} from "./errors.js";
+import type { ProduceRequestSchema, ProduceResponse } from "./generated/taffrail/v1/log_service_pb.js";
+import type { Settings } from "./options.js";
+import type { Stored } from "./records.js";
+
+export const BATCH_HEADER_BYTES = 94;
+const MAX_IN_FLIGHT = 32; // a broker remembers the offsets of so many batches
+const STALL_MS = 15_000; // an open slot gets a response at least every 10 s
+
+export type Request = MessageInitShape<typeof ProduceRequestSchema>;
+
+export interface Identity {
+  producerId: bigint;
+  producerEpoch: number;
+}
+
+/** Records for one partition. It takes more of them until it is sealed. */
+export class Batch {
+  readonly writer = new RecordsWriter();
+  /** Resolves with the place of the first record. */
+  readonly stored: Promise<Stored>;
+  settle!: (outcome: Stored | Promise<never>) => void;
+  count = 0;
+  size = 0;
+  baseMs = 0;
+  maxMs = 0;
+  sealed = false;
+  awaited = false;
+  maybeStored = false;
+  expectedOffset?: bigint;
+  sequence?: number;
+  payload?: ReturnType<RecordsWriter["finish"]>;
+
+  constructor(readonly created: number) {
+    this.stored = new Promise((resolve) => (this.settle = resolve));
+  }
+}
+
+export class Topic {
+  readonly writers = new Map<number, Writer>();
+  partitionCount = 0;
+  /** Of the records in a batch. */
+  maxBytes = 0;
+  described = 0;
+  gone = false;
+  /** The partition for records without a key, and their batch. */
+  sticky = Math.floor(Math.random() * 2 ** 30);
+  filling?: Batch;
+
+  constructor(
+    readonly name: string,
+    readonly id: string,
+  ) {}
+}
+
+/** Queue of a partition. Its first `sent` batches wait for answers on the slot. */
+class Writer {
+  readonly queue: Batch[] = [];
+  nextSequence = 0;
+  sent = 0;
+  slot = 0;
+  /** 0 until the slot is open. */
+  maxInFlight = 0;
+  leaderEpoch?: number;
+  failures = 0;
+  failingSince = 0;
+  retryAt = 0;
+  error?: TaffrailError;
+
+  constructor(
+    readonly topic: Topic,
+    readonly partition: number,
+    /** Undefined until the next stream brings a new epoch. */
+    public identity: Identity | undefined,
+  ) {}
+
+  renumberFrom(sequence: number): void {
+    this.nextSequence = sequence;
+    this.queue.forEach((batch) => (batch.sequence = undefined));
+  }
+}
+
+/** Records that are not acknowledged yet, and the decisions about them (PROTOCOL.md). No I/O. */
+export class Outbox {
+  readonly topics = new Map<string, Topic>();
+  /** Writers with batches. */
+  readonly active = new Set<Writer>();
+  buffered = 0;
+  identity?: Identity;
+  needsEpoch = true;
+  readonly #slots = new Map<number, Writer>();
+  #lastSlot = 0;
+  #heard = 0;
+  #error?: TaffrailError;
+
+  constructor(private readonly settings: Settings) {}
+
+  // Records
+
+  learn(name: string, id: string, partitionCount: number, limit: number, now: number): void {
+    const known = this.topics.get(name);
+    const topic = known?.id === id ? known : new Topic(name, id); // known writers keep their sequences
+    topic.partitionCount = Math.max(topic.partitionCount, partitionCount);
+    [topic.maxBytes, topic.described, topic.gone] = [limit - BATCH_HEADER_BYTES, now, false];
+    this.topics.set(name, topic);
+  }
+
+  /** Adds a record as the last one of the batch that is returned. */
+  add(topic: Topic, record: Prepared, partition: number | undefined, now: () => number): Batch {
+    const limit = Math.min(this.settings.batchBytes, topic.maxBytes);
+    const isKeyless = partition === undefined && !record.key;
+    partition ??= record.key
+      ? (murmur2(record.key) & 0x7fffffff) % topic.partitionCount
+      : keyless(topic, limit - record.size);
+    const writer = this.#writer(topic, partition);
+    let batch = writer.queue.at(-1);
+    if (!batch || batch.sealed || batch.size + record.size > limit) batch = this.#openBatch(writer, now());
+    if (isKeyless) topic.filling = batch;
+    this.#append(batch, record);
+    return batch;
+  }
+
+  /** Adds records as a batch of their own, which is stored as a whole or not at all. */
+  addAll(
+    topic: Topic,
+    records: Prepared[],
+    partition: number,
+    offset: bigint | undefined,
+    now: number,
+  ): Batch {
+    const batch = this.#openBatch(this.#writer(topic, partition), now);
+    records.forEach((record) => this.#append(batch, record));
+    [batch.sealed, batch.expectedOffset] = [true, offset];
+    return batch;
+  }
+
+  #writer(topic: Topic, partition: number): Writer {
+    let writer = topic.writers.get(partition);
+    if (!writer) topic.writers.set(partition, (writer = new Writer(topic, partition, this.identity)));
+    return writer;
+  }
+
+  #openBatch(writer: Writer, now: number): Batch {
+    const [last, batch] = [writer.queue.at(-1), new Batch(now)];
+    if (last) last.sealed = true;
+    writer.queue.push(batch);
+    this.active.add(writer);
+    return batch;
+  }
+
+  #append(batch: Batch, record: Prepared): void {
+    if (batch.count++ === 0) batch.baseMs = record.timeMs;
+    batch.writer.add(record, record.timeMs - batch.baseMs);
+    batch.maxMs = Math.max(batch.maxMs, record.timeMs);
+    batch.size += record.size;
+    this.buffered += record.size;
+  }
+
+  pending(): Batch[] {
+    return [...this.active].flatMap((writer) => writer.queue);
+  }
+
+  // The stream
+
+  identify(identity: Identity): void {
+    [this.identity, this.needsEpoch] = [identity, false];
+    this.topics.forEach((topic) => topic.writers.forEach((writer) => (writer.identity ??= identity)));
+  }
+
+  /** Returns what to send now, and the time at which more may be due. */
+  take(now: number): { requests: Request[]; due: number } {
+    const requests: Request[] = [];
+    let due = Infinity;
+    for (const writer of this.active) {
+      if (!writer.identity) continue;
+      if (writer.slot) {
+        requests.push(...this.#ready(writer, writer.identity, now));
+        const [oldest] = writer.queue;
+        if (oldest && writer.maxInFlight && !writer.sent)
+          due = Math.min(due, oldest.created + this.settings.lingerMs);
+      } else if (writer.retryAt > now) {
+        due = Math.min(due, writer.retryAt);
+      } else {
+        requests.push(this.#open(writer, now));
+      }
+    }
+    return { requests, due };
+  }
+
+  #open(writer: Writer, now: number): Request {
+    if (this.#slots.size === 0) this.#heard = now;
+    this.#slots.set((writer.slot = ++this.#lastSlot), writer);
+    const { topic, partition, leaderEpoch, slot } = writer;
+    return { slot, open: { topic: topic.name, topicId: topic.id, partition, leaderEpoch } };
+  }
+
+  /** Yields full batches. Another one keeps growing while the partition awaits an answer. */
+  *#ready(writer: Writer, identity: Identity, now: number): Generator<Request> {
+    for (const batch of writer.queue.slice(writer.sent, writer.maxInFlight)) {
+      const lingered = batch.awaited || now >= batch.created + this.settings.lingerMs;
+      if (!batch.sealed && (writer.sent || !lingered)) return;
+      batch.sealed = true;
+      batch.payload ??= batch.writer.finish(this.settings.compression === "gzip");
+      if (batch.sequence === undefined) {
+        batch.sequence = writer.nextSequence;
+        writer.nextSequence = (writer.nextSequence + batch.count) % 2 ** 31;
+      }
+      writer.sent++;
+      const encoded = {
+        ...batch.payload,
+        ...identity,
+        baseSequence: batch.sequence,
+        lastOffsetDelta: batch.count - 1,
+        recordCount: batch.count,
+        baseTimestampMs: BigInt(batch.baseMs),
+        maxTimestampMs: BigInt(batch.maxMs),
+      };
+      yield { slot: writer.slot, expectedBaseOffset: batch.expectedOffset, batches: [encoded] };
+    }
+  }
+
+  onResponse({ slot, opened, acks, closed }: ProduceResponse, now: number): void {
+    [this.#heard, this.#error] = [now, undefined];
+    const writer = this.#slots.get(slot);
+    if (writer && opened) {
+      writer.maxInFlight = Math.min(opened.maxInFlight, MAX_IN_FLIGHT);
+      writer.leaderEpoch = opened.leaderEpoch;
+      writer.topic.partitionCount = Math.max(writer.topic.partitionCount, opened.partitionCount);
+      writer.topic.maxBytes = opened.maxBatchBytes - BATCH_HEADER_BYTES;
+    }
+    for (const ack of acks) {
+      const acked = this.#slots.get(ack.slot);
+      if (!acked) continue;
+      [acked.sent, acked.failures, acked.error] = [acked.sent - 1, 0, undefined];
+      const offset = ack.baseOffset === undefined ? undefined : Number(ack.baseOffset);
+      this.#remove(acked).settle({ topic: acked.topic.name, partition: acked.partition, offset });
+    }
+    if (writer && closed) this.#onClosed(writer, fromStatus(closed), now);
+  }
+
+  #onClosed(writer: Writer, error: TaffrailError, now: number): void {
+    const hadSent = writer.sent > 0;
+    this.#detach(writer, !storedNothing(error));
+    writer.topic.gone ||= error.reason === "UNKNOWN_TOPIC";
+    if (isPassing(error) || needsNewEpoch(error)) {
+      if (writer.failures++ === 0) writer.failingSince = now;
+      [writer.error, writer.retryAt] = [error, now + backoffMs(writer.failures, error)];
+      if (needsNewEpoch(error)) this.#abandonEpoch(writer, error);
+    } else if (hadSent) {
+      this.#failOldest(writer, error);
+    } else {
+      while (writer.queue.length > 0) this.#failOldest(writer, error);
+    }
+  }
+
+  onStreamEnd(error: TaffrailError): void {
+    this.#error = error;
+    this.#slots.forEach((writer) => this.#detach(writer, true));
+    for (const writer of this.active) {
+      writer.failures = 0;
+      while (writer.queue.length > 0 && !isPassing(error)) this.#failOldest(writer, error);
+    }
+  }
+
+  /** Fails batches whose time is up. Returns whether the stream must be replaced. */
+  expire(now: number): boolean {
+    let stalled = this.#slots.size > 0 && this.active.size > 0 && now - this.#heard > STALL_MS;
+    const timeoutMs = this.settings.deliveryTimeoutMs;
+    for (const writer of this.active) {
+      stalled ||= writer.failures > 0 && now - writer.failingSince > STALL_MS;
+      while (writer.queue[0] && now - writer.queue[0].created > timeoutMs) {
+        if (writer.sent) this.#detach(writer, true);
+        const cause = (writer.error ?? this.#error)?.message ?? "the broker does not answer";
+        const message = `not acknowledged within ${timeoutMs} ms: ${cause}`;
+        this.#failOldest(writer, new TaffrailError(message, "DEADLINE_EXCEEDED"));
+      }
+    }
+    return stalled || this.needsEpoch;
+  }
+
+  // Failures
+
+  #detach(writer: Writer, maybeStored: boolean): void {
+    writer.queue.slice(0, writer.sent).forEach((batch) => (batch.maybeStored ||= maybeStored));
+    this.#slots.delete(writer.slot);
+    writer.slot = writer.sent = writer.maxInFlight = 0;
+  }
+
+  /** Gives up on a batch, so that no other record ever gets its sequence in this epoch. */
+  #failOldest(writer: Writer, error: TaffrailError): void {
+    const [oldest] = writer.queue;
+    if (oldest?.maybeStored) return this.#abandonEpoch(writer, error);
+    if (oldest?.sequence !== undefined) writer.renumberFrom(oldest.sequence); // no broker has it or a later one
+    this.#fail(writer, error);
+  }
+
+  /** Fails the batches that may be stored, because a new epoch would store them again. */
+  #abandonEpoch(writer: Writer, error: TaffrailError): void {
+    while (writer.queue[0]?.maybeStored) this.#fail(writer, error);
+    writer.renumberFrom(0);
+    [writer.identity, this.needsEpoch] = [undefined, true];
+  }
+
+  #fail(writer: Writer, error: TaffrailError): void {
+    const batch = this.#remove(writer);
+    batch.settle(Promise.reject(withOutcome(error, batch.maybeStored)));
+  }
+
+  #remove(writer: Writer): Batch {
+    const batch = writer.queue.shift() as Batch;
+    if (writer.queue.length === 0) this.active.delete(writer);
+    this.buffered -= batch.size;
+    batch.sealed = true;
+    return batch;
+  }
+}
+
+/** Fills one batch up to a size, and then moves to the next partition that works (KIP-480). */
+function keyless(topic: Topic, maxSize: number): number {
+  if (topic.filling && topic.filling.size > maxSize) topic.filling.sealed = true;
+  for (let tries = topic.filling?.sealed === false ? 0 : topic.partitionCount; tries > 0; tries--) {
+    const writer = topic.writers.get((topic.sticky = (topic.sticky + 1) % topic.partitionCount));
+    if (!writer?.failures || writer.queue.length === 0) break;
+  }
+  return topic.sticky;
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Text is stored as UTF-8. */
+export type Data = string | Uint8Array;
+
+/** Record to send. */
+export interface NewRecord {
+  /** null for a tombstone. */
+  value: Data | null;
+  /** An empty key is a key. */
+  key?: Data | null;
+  /** A list can repeat names. */
+  headers?: Record<string, Data> | readonly (readonly [string, Data])[];
+  /** Default: the present. */
+  timestampMs?: number;
+}
+
+/** Record that was read. Its key and value keep their whole batch in memory. */
+export interface ConsumedRecord {
+  readonly topic: string;
+  readonly partition: number;
+  readonly offset: number;
+  readonly key: Buffer | null;
+  /** null for a tombstone. */
+  readonly value: Buffer | null;
+  readonly headers: readonly (readonly [string, Buffer])[];
+  readonly timestampMs: number;
+  readonly appendTimeMs: number;
+  readonly leaderEpoch: number;
+}
+
+/** Place of a stored record. */
+export interface Stored {
+  topic: string;
+  partition: number;
+  /** Undefined if the broker confirmed a very late retry. */
+  offset: number | undefined;
+}

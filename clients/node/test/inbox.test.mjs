@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests orders of events that a real cluster rarely produces.
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { create } from "@bufbuild/protobuf";
+import { ConsumeOpenSchema, ConsumeResponseSchema } from "../build/generated/taffrail/v1/group_service_pb.js";
+import { Inbox, keyOf } from "../build/inbox.js";
+
+let inbox;
+let lastSent;
+
+const at = (offset) => ({ topic: "t", grant: 1n, position: { offset: BigInt(offset) } });
+const connect = () => inbox.connect((request) => (lastSent = request));
+const respond = (response, records = []) =>
+  inbox.onResponse(create(ConsumeResponseSchema, response), records);
+const deliver = (...offsets) =>
+  respond(
+    { next: at(offsets.at(-1) + 1) },
+    offsets.map((offset) => ({ offset })),
+  );
+
+function drain() {
+  const offsets = [];
+  for (let chunk; (chunk = inbox.take()); inbox.finish()) {
+    offsets.push(...chunk.records.map((record) => record.offset));
+    chunk.done = chunk.records.length;
+  }
+  return offsets;
+}
+
+beforeEach(() => {
+  inbox = new Inbox(create(ConsumeOpenSchema, { membership: {} }), true);
+  connect();
+  respond({ changes: { assigned: [at(0)] } });
+});
+
+test("the rest of a response that was returned between two streams comes once", () => {
+  deliver(0, 1, 2);
+  inbox.take().done = 1;
+  inbox.disconnect();
+  inbox.finish();
+  connect();
+  deliver(1);
+  deliver(2);
+  assert.deepEqual(drain(), [1, 2]);
+});
+
+test("records in flight during a seek are dropped", () => {
+  inbox.seek(inbox.holdings.get(keyOf("t", 0)), 7);
+  deliver(8, 9);
+  respond({ sought: [at(7)] });
+  deliver(7, 8);
+  assert.deepEqual(drain(), [7, 8]);
+});
+
+test("a release is repeated until it is stored", () => {
+  deliver(0, 1);
+  inbox.take().done = 1;
+  respond({ changes: { revoked: [at(0)] } });
+  inbox.finish();
+  connect();
+  assert.equal(lastSent.released[0].position.offset, 1n);
+  respond({ committed: [at(1)] });
+  assert.equal(inbox.holdings.size, 0);
+});

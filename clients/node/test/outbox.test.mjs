@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests the producer's answers to what a real broker does only after days.
+import assert from "node:assert/strict";
+import { beforeEach, test } from "node:test";
+import { prepare } from "../build/codec.js";
+import { TaffrailError } from "../build/errors.js";
+import { Outbox } from "../build/outbox.js";
+import { statusOf } from "./status.mjs";
+
+let outbox;
+let slot;
+
+beforeEach(() => {
+  outbox = new Outbox({ deliveryTimeoutMs: 120_000 });
+  outbox.learn("t", "id", 1, 1 << 20, 0);
+  outbox.identify({ producerId: 7n, producerEpoch: 0 });
+});
+
+const add = (count) =>
+  outbox.addAll(outbox.topics.get("t"), Array(count).fill(prepare({ value: "v" })), 0, undefined, 0);
+const startAt = (sequence) => (outbox.topics.get("t").writers.get(0).nextSequence = sequence);
+
+/** Returns the epoch and the sequence of each batch. */
+function openAndSend() {
+  [{ slot }] = outbox.take(10_000).requests;
+  outbox.onResponse(
+    { slot, acks: [], opened: { maxInFlight: 2, partitionCount: 1, maxBatchBytes: 1 << 20 } },
+    0,
+  );
+  return outbox
+    .take(10_000)
+    .requests.flatMap(({ batches: [batch] }) => [batch.producerEpoch, batch.baseSequence]);
+}
+
+function forgetProducer() {
+  outbox.onResponse({ slot, acks: [], closed: statusOf("UNKNOWN_PRODUCER", "FAILED_PRECONDITION") }, 0);
+  assert.ok(outbox.expire(0), "a new stream must bring a new epoch");
+  outbox.identify({ producerId: 7n, producerEpoch: 1 });
+}
+
+test("sequences wrap, and the broker's limit holds", () => {
+  [3, 1, 1].forEach(add);
+  startAt(2 ** 31 - 2);
+  assert.deepEqual(openAndSend(), [0, 2 ** 31 - 2, 0, 1]);
+});
+
+test("a forgotten producer sends again in a new epoch", () => {
+  [2, 1].forEach(add);
+  startAt(40);
+  openAndSend();
+  forgetProducer();
+  assert.deepEqual(openAndSend(), [1, 0, 1, 2]);
+});
+
+test("a forgotten producer does not repeat what may be stored", async () => {
+  const doubtful = add(2);
+  openAndSend();
+  outbox.onStreamEnd(new TaffrailError("reset", "UNAVAILABLE"));
+  add(1);
+  openAndSend();
+  forgetProducer();
+  assert.deepEqual(openAndSend(), [1, 0]);
+  await assert.rejects(doubtful.stored, { maybeStored: true });
+});
