@@ -74,6 +74,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version> <!-- as Jackson needs it -->
     <snappy.version>1.1.10.12</snappy.version>
+    <staticcheck.version>v0.8.2</staticcheck.version> <!-- a Go module; checks clients/go -->
     <zstd.version>1.5.7-28</zstd.version>
 
     <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version> <!-- the newest for Maven 3.8 -->

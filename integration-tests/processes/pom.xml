@@ -117,6 +117,7 @@
           <systemPropertyVariables>
             <buf.version>${buf.version}</buf.version>
             <maven-dependency-plugin.version>${maven-dependency-plugin.version}</maven-dependency-plugin.version>
+            <staticcheck.version>${staticcheck.version}</staticcheck.version>
             <taffrail.version>${project.version}</taffrail.version>
           </systemPropertyVariables>
         </configuration>

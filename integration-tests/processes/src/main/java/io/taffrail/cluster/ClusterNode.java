@@ -101,6 +101,18 @@ public final class ClusterNode implements AutoCloseable {
         }
     }
 
+    /** Resets the connections of all clients. Data that a blocked link holds for them is lost. */
+    public void resetClients() {
+        relays.forEach(Relay::resetClients);
+    }
+
+    /** Lets clients reach the node at a further address, until the result is closed. */
+    public AutoCloseable alsoAt(HostPort address) throws IOException {
+        Relay relay = new Relay(address, process.api(), id, new Links(), socket -> Links.CLIENTS);
+        relay.open();
+        return relay;
+    }
+
     /** Stops the process with SIGSTOP until {@link #resume}. */
     public void pause() throws IOException {
         process.signal("STOP");

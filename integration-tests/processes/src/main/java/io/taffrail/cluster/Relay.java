@@ -145,6 +145,13 @@ final class Relay implements AutoCloseable {
         connections.forEach(RelayedConnection::reset);
     }
 
+    /** Resets the connections that no node has opened. */
+    void resetClients() {
+        connections.stream()
+                .filter(RelayedConnection::isOfClient)
+                .forEach(RelayedConnection::reset);
+    }
+
     @Override
     public void close() throws IOException {
         refuse();

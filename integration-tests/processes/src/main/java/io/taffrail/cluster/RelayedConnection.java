@@ -15,6 +15,7 @@ final class RelayedConnection {
     private final Socket onward = new Socket();
     private final int node;
     private final Links links;
+    private volatile boolean ofClient;
     private volatile Thread there;
     private volatile Thread back;
 
@@ -32,6 +33,7 @@ final class RelayedConnection {
     /** Forwards data until one side closes the connection or it is reset. */
     void run(int from, HostPort target) {
         there = Thread.currentThread();
+        ofClient = from == Links.CLIENTS;
         try {
             accepted.setTcpNoDelay(true);
             links.pass(from, node); // a blocked link also holds new connections
@@ -67,6 +69,10 @@ final class RelayedConnection {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // by a reset
         }
+    }
+
+    boolean isOfClient() {
+        return ofClient;
     }
 
     /** Resets the connection on both sides at once, as a crash does. */

@@ -22,6 +22,7 @@ public final class Command {
     private final List<String> words;
     private final Map<String, String> environment = new LinkedHashMap<>();
     private Path folder = Path.of("").toAbsolutePath();
+    private Optional<Path> printed = Optional.empty();
 
     private Command(List<String> words) {
         this.words = List.copyOf(words);
@@ -60,6 +61,12 @@ public final class Command {
         return this;
     }
 
+    /** Writes stdout to a file, so that the outcome has only stderr. */
+    public Command printingTo(Path file) {
+        printed = Optional.of(file);
+        return this;
+    }
+
     /**
      * Runs the program to its end.
      *
@@ -71,8 +78,9 @@ public final class Command {
             ProcessBuilder builder =
                     new ProcessBuilder(words)
                             .directory(folder.toFile())
-                            .redirectErrorStream(true)
-                            .redirectOutput(output.toFile());
+                            .redirectErrorStream(printed.isEmpty())
+                            .redirectError(output.toFile())
+                            .redirectOutput(printed.orElse(output).toFile());
             builder.environment().putAll(environment);
             return new Outcome(exitCode(builder.start()), Files.readString(output));
         } finally {

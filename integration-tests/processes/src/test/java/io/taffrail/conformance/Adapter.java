@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.conformance;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+
+/** Process that carries out commands with one client package. Thread-safe. */
+final class Adapter implements AutoCloseable {
+    private final Process process;
+    private final Writer commands;
+    private final Map<Integer, CompletableFuture<JsonNode>> replies = new ConcurrentHashMap<>();
+    private final Map<String, List<JsonNode>> events = new ConcurrentHashMap<>();
+    private int lastId;
+
+    Adapter(ProcessBuilder program) throws IOException {
+        process = program.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        commands = process.outputWriter(UTF_8);
+        Thread reader = new Thread(this::read, "adapter-" + process.pid());
+        reader.setDaemon(true);
+        reader.start();
+    }
+
+    private void read() {
+        try {
+            process.inputReader(UTF_8).lines().map(Json::parse).forEach(this::receive);
+        } catch (UncheckedIOException e) {
+            process.destroyForcibly(); // it was killed, or wrote something else than JSON
+        }
+        replies.values()
+                .forEach(
+                        reply ->
+                                reply.completeExceptionally(
+                                        new AssertionError("the adapter has ended")));
+    }
+
+    private void receive(JsonNode line) {
+        if (line.has("event")) {
+            events(line.get("member").asText()).add(line);
+        } else {
+            replies.remove(line.get("id").asInt()).complete(line);
+        }
+    }
+
+    /** Sends a command. Its reply has the field {@code error} if it failed. */
+    synchronized CompletableFuture<JsonNode> start(String op, ObjectNode arguments) {
+        CompletableFuture<JsonNode> reply = new CompletableFuture<>();
+        replies.put(++lastId, reply);
+        try {
+            commands.write(arguments.deepCopy().put("op", op).put("id", lastId) + "\n");
+            commands.flush();
+        } catch (IOException e) {
+            reply.completeExceptionally(e);
+        }
+        return reply.orTimeout(150, TimeUnit.SECONDS);
+    }
+
+    List<JsonNode> events(String member) {
+        return events.computeIfAbsent(member, none -> new CopyOnWriteArrayList<>());
+    }
+
+    /** Kills the process. */
+    @Override
+    public void close() {
+        process.destroyForcibly().onExit().join();
+    }
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.conformance;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.protobuf.ByteString;
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Consumer;
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.Credentials;
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerSettings;
+import io.taffrail.client.RecordMetadata;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.model.batch.Compression;
+import java.io.BufferedReader;
+import java.io.InputStreamReader;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Adapter of the Java client. Each command has a thread. */
+final class JavaAdapter {
+    private static final PrintStream REPLIES = new PrintStream(System.out, true, UTF_8);
+
+    private record Connected(TaffrailClient client, Producer producer) {}
+
+    private final Map<String, Connected> clients = new ConcurrentHashMap<>();
+    private final Map<String, JavaMember> members = new ConcurrentHashMap<>();
+
+    private JavaAdapter() {}
+
+    public static void main(String[] args) {
+        System.setOut(System.err);
+        JavaAdapter adapter = new JavaAdapter();
+        new BufferedReader(new InputStreamReader(System.in, UTF_8))
+                .lines()
+                .map(Json::parse)
+                .forEach(
+                        command -> {
+                            if (command.has("member")) {
+                                adapter.members.computeIfAbsent(
+                                        command.get("member").asText(),
+                                        name -> new JavaMember(command, REPLIES));
+                            }
+                            new Thread(() -> adapter.reply(command)).start();
+                        });
+        System.exit(0);
+    }
+
+    private void reply(JsonNode command) {
+        ObjectNode reply;
+        try {
+            reply = carryOut(command);
+        } catch (Exception e) {
+            reply = failure(e);
+        }
+        REPLIES.println(reply.set("id", command.get("id")).toString());
+    }
+
+    private static ObjectNode failure(Exception thrown) {
+        if (thrown instanceof TaffrailException e) {
+            String reason = e.reason().map(Enum::name).orElse(e.code());
+            return Json.of(
+                    "error",
+                    Json.of(
+                            "reason",
+                            reason,
+                            "maybeStored",
+                            e.maybeStored(),
+                            "message",
+                            e.getMessage()));
+        }
+        return Json.of("error", Json.of("reason", "HANDLER", "message", thrown.toString()));
+    }
+
+    private ObjectNode carryOut(JsonNode command) throws Exception {
+        Connected connected = clients.get(command.get("client").asText());
+        switch (command.get("op").asText()) {
+            case "connect" -> clients.put(command.get("client").asText(), connect(command));
+            case "close" -> connected.client().close();
+            case "send" -> {
+                return send(connected.producer(), command);
+            }
+            case "read" -> {
+                return read(connected.client(), command);
+            }
+            case "consume" -> members.get(command.get("member").asText()).run(connected.client());
+            default -> members.get(command.get("member").asText()).control(command);
+        }
+        return Json.of();
+    }
+
+    private static Connected connect(JsonNode command) {
+        JsonNode options = command.get("options");
+        Function<String, Optional<Path>> file =
+                name -> Optional.ofNullable(options.path(name).textValue()).map(Path::of);
+        ClientSettings settings =
+                ClientSettings.of(command.get("bootstrap").asText())
+                        .withConnectTimeout(
+                                Duration.ofMillis(options.path("connectTimeoutMs").asInt(10_000)))
+                        .withCredentials(
+                                new Credentials(
+                                        file.apply("tlsCa"),
+                                        file.apply("tlsCert"),
+                                        file.apply("tlsKey"),
+                                        file.apply("tokenFile")));
+        ProducerSettings usual = ProducerSettings.defaults();
+        ProducerSettings producing =
+                usual.withCompression(
+                                Compression.valueOf(
+                                        options.path("compression")
+                                                .asText("none")
+                                                .toUpperCase(Locale.ROOT)))
+                        .withBatchBytes(options.path("batchBytes").asInt(usual.batchBytes()))
+                        .withMaxBufferedBytes(
+                                options.path("bufferBytes").asInt(usual.maxBufferedBytes()))
+                        .withDeliveryTimeout(
+                                Duration.ofMillis(
+                                        options.path("deliveryTimeoutMs")
+                                                .asLong(usual.deliveryTimeout().toMillis())));
+        TaffrailClient client = TaffrailClient.connect(settings);
+        try {
+            TaffrailClient.await(client.admin().listTopics()); // the Java client connects lazily
+        } catch (TaffrailException e) {
+            client.close();
+            throw e;
+        }
+        return new Connected(client, client.newProducer(producing));
+    }
+
+    private static ObjectNode send(Producer producer, JsonNode command)
+            throws InterruptedException {
+        List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+        for (JsonNode json : command.get("records")) {
+            sent.add(producer.send(toRecord(command.get("topic").asText(), json)));
+            TimeUnit.MILLISECONDS.sleep(command.path("pauseMs").asInt());
+        }
+        return command.path("wait").asBoolean(true)
+                ? Json.of("results", sent.stream().map(JavaAdapter::result).toList())
+                : Json.of();
+    }
+
+    private static ObjectNode result(CompletableFuture<RecordMetadata> sent) {
+        try {
+            RecordMetadata stored = TaffrailClient.await(sent);
+            return Json.of(
+                    "partition",
+                    stored.partition().partition(),
+                    "offset",
+                    stored.offset().orElse(-1));
+        } catch (TaffrailException e) {
+            return failure(e);
+        }
+    }
+
+    private static ProducerRecord toRecord(String topic, JsonNode json) {
+        byte[] value =
+                json.has("text")
+                        ? json.get("text").asText().getBytes(UTF_8)
+                        : Json.bytes(json.path("value"));
+        ProducerRecord record = ProducerRecord.of(topic, Json.bytes(json.path("key")), value);
+        for (JsonNode header : json.path("headers")) {
+            record = record.withHeader(header.get(0).asText(), Json.bytes(header.get(1)));
+        }
+        if (json.has("partition")) {
+            record = record.withPartition(json.get("partition").asInt());
+        }
+        return json.has("timestampMs")
+                ? record.withTimestampMs(json.get("timestampMs").asLong())
+                : record;
+    }
+
+    private static ObjectNode read(TaffrailClient client, JsonNode command) {
+        long start = command.path("start").asLong();
+        StartFrom from = start < 0 ? StartFrom.lastRecords(-start) : StartFrom.offset(start);
+        List<ObjectNode> records = new ArrayList<>();
+        try (Consumer consumer = client.newConsumer()) {
+            consumer.assignAll(command.get("topic").asText(), from);
+            consumer.endOffsets(consumer.assignment())
+                    .forEach((partition, end) -> consumer.assign(partition, from, end));
+            while (!consumer.isFinished()) {
+                consumer.poll(Duration.ofSeconds(1)).forEach(record -> records.add(toJson(record)));
+            }
+        }
+        return Json.of("records", records);
+    }
+
+    static ObjectNode toJson(ConsumerRecord record) {
+        return Json.of(
+                "partition", record.partition(),
+                "offset", record.offset(),
+                "key", record.key(),
+                "value", record.value(),
+                "headers",
+                        record.headers().stream()
+                                .map(
+                                        header ->
+                                                List.of(
+                                                        header.key(),
+                                                        ByteString.copyFrom(header.value())
+                                                                .toByteArray()))
+                                .toList(),
+                "timestampMs", record.timestampMs());
+    }
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.conformance;
+
+import io.taffrail.node.Command;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.SharedNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs the linters and the own tests of the client packages, and installs them as a user does. */
+@Timeout(900)
+@ExtendWith(SharedNode.class)
+class PackagesIT {
+    @TempDir private Path folder;
+
+    @ParameterizedTest
+    @EnumSource
+    void passesItsLintersAndTests(Toolchain toolchain, NodeProcess node) throws IOException {
+        for (Command check : toolchain.checks(folder)) {
+            check.with("TAFFRAIL_TEST_NODE", node.api().toString()).run().requireDone();
+        }
+    }
+
+    @Test
+    void theGeneratedStubsAreCurrent() throws IOException {
+        Command generate = Command.of(Toolchain.CLIENTS.resolve("generate"), "--install");
+        generate.runToInstall();
+
+        Command.of(Toolchain.CLIENTS.resolve("generate"), "--check").run().requireDone();
+    }
+
+    /** Runs the README's first block in an empty folder, with the newest libraries that fit. */
+    @Tag("soak")
+    @ParameterizedTest
+    @EnumSource
+    void installsFromACloneAsItsReadmeSays(Toolchain toolchain) throws IOException {
+        Path clone = folder.resolve("clone");
+        Path project = Files.createDirectory(folder.resolve("project"));
+        Command.of("git", "clone", "--quiet", Toolchain.ROOT, clone).runToInstall();
+        String first =
+                switch (toolchain) {
+                    case PYTHON -> "python3 -m venv .venv; . .venv/bin/activate";
+                    case GO -> "go mod init example";
+                    case NODE -> "npm init --yes";
+                };
+        Toolchain.shell(project, first).runToInstall();
+        String install = toolchain.readme().blocks().get(0).code();
+
+        Toolchain.shell(project, "PATH=$PWD/.venv/bin:$PATH\n" + install)
+                .with("TAFFRAIL", clone.toString())
+                .run()
+                .requireDone();
+
+        String program =
+                switch (toolchain) {
+                    case PYTHON -> ".venv/bin/python";
+                    case GO -> "go run";
+                    case NODE -> "node";
+                };
+        try (NodeProcess node = NodeProcess.start(Files.createDirectory(folder.resolve("node")))) {
+            Readme.runExamples(
+                    toolchain,
+                    project,
+                    node.api().toString(),
+                    file -> Toolchain.shell(project, program + " " + file));
+        }
+    }
+}

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.conformance;
+
+import io.taffrail.manual.Page;
+import io.taffrail.node.Command;
+import io.taffrail.node.polyglot.Python;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Tools of a language with a client package. Where they or their registry are missing, the methods
+ * skip the test, or fail it under {@code CI=true}.
+ */
+enum Toolchain {
+    PYTHON("python", "py") {
+        @Override
+        List<Library> install(Path project) throws IOException {
+            Python.ready();
+            Path wheels = project.resolve("wheels");
+            pip(project, "wheel", "--no-build-isolation", "--wheel-dir=" + wheels, source());
+            pip(
+                    project,
+                    "install",
+                    "--no-index",
+                    "--find-links=" + wheels,
+                    "--target=packages",
+                    "taffrail");
+            Path packages = project.resolve("packages");
+            return List.of(
+                    python("python", packages, "threads"),
+                    python("python-aio", packages, "asyncio"));
+        }
+
+        private void pip(Path project, String command, Object... more) throws IOException {
+            List<Object> words =
+                    new ArrayList<>(
+                            List.of(
+                                    command,
+                                    "--quiet",
+                                    "--no-deps",
+                                    "--disable-pip-version-check"));
+            words.addAll(List.of(more));
+            Python.tool(project, "pip", words.toArray()).run().requireDone();
+        }
+
+        @Override
+        Command example(Path project, Path file) {
+            return Command.of(Python.INTERPRETER, "-B", file)
+                    .with("PYTHONPATH", project.resolve("packages").toString());
+        }
+
+        @Override
+        List<Command> checks(Path folder) throws IOException {
+            Python.ready();
+            String config = "--config=" + source().resolve("pyproject.toml");
+            return List.of(
+                    Python.tool(
+                            source(),
+                            "ruff",
+                            "check",
+                            "--no-cache",
+                            config,
+                            ".",
+                            ADAPTERS,
+                            BENCHMARKS),
+                    Python.tool(
+                            source(),
+                            "ruff",
+                            "format",
+                            "--no-cache",
+                            "--diff",
+                            config,
+                            "src",
+                            "tests",
+                            "examples",
+                            ADAPTERS,
+                            BENCHMARKS),
+                    Python.tool(source(), "mypy", "--cache-dir", Python.cache(), "src", "examples"),
+                    Python.tool(source(), "unittest", "discover", "tests")
+                            .with("PYTHONPATH", source().resolve("src").toString()));
+        }
+    },
+    GO("go", "go") {
+        @Override
+        List<Library> install(Path project) throws IOException {
+            Command.of("go", "mod", "download").in(source()).runToInstall();
+            Files.copy(ADAPTERS.resolve("adapter.go"), project.resolve("adapter.go"));
+            Files.copy(source().resolve("go.sum"), project.resolve("go.sum"));
+            String build =
+                    "go mod init adapter && go mod edit -replace taffrail.io/api='%s' && go mod tidy && go build -race";
+            shell(project, build.formatted(source())).run().requireDone();
+            List<String> command = List.of(project.resolve("adapter").toString());
+            return List.of(
+                    new Library(
+                            "go",
+                            List.of("none", "gzip", "snappy", "zstd"),
+                            command,
+                            Map.of("GORACE", "halt_on_error=1")));
+        }
+
+        @Override
+        Command example(Path project, Path file) {
+            return Command.of("go", "run", "-race", file); // the libraries are compiled that way
+        }
+
+        @Override
+        List<Command> checks(Path folder) throws IOException {
+            Command.of("go", "mod", "download").in(source()).runToInstall();
+            Command.of("go", "install", STATICCHECK)
+                    .with("GOBIN", folder.toString())
+                    .runToInstall();
+            Path staticcheck = folder.resolve("staticcheck");
+            Path adapter = ADAPTERS.resolve("adapter.go");
+            return List.of(
+                    shell(
+                            source(),
+                            "diff /dev/null <(gofmt -d . '%s' '%s' 2>&1)"
+                                    .formatted(ADAPTERS, BENCHMARKS)),
+                    Command.of("go", "vet", "./...").in(source()),
+                    Command.of("go", "vet", adapter).in(source()),
+                    Command.of(staticcheck, "./...").in(source()),
+                    Command.of(staticcheck, adapter).in(source()),
+                    Command.of("go", "test", "-race", "-count=1", "./...").in(source()));
+        }
+    },
+    NODE("node", "mjs") {
+        @Override
+        List<Library> install(Path project) throws IOException {
+            Path copy = prepared(project.resolve("source"));
+            shell(copy, "npx tsc && npm pack --ignore-scripts --silent").run().requireDone();
+            Files.writeString(project.resolve("package.json"), "{}");
+            shell(
+                            project,
+                            "npm install --prefer-offline --no-audit --no-fund "
+                                    + copy
+                                    + "/taffrail-*.tgz")
+                    .run()
+                    .requireDone();
+            Path adapter =
+                    Files.copy(ADAPTERS.resolve("adapter.mjs"), project.resolve("adapter.mjs"));
+            return List.of(
+                    new Library(
+                            "node",
+                            List.of("none", "gzip"),
+                            List.of("node", adapter.toString()),
+                            Map.of()));
+        }
+
+        /** Returns a copy of the package with its tools, because npm writes beside the sources. */
+        private Path prepared(Path folder) throws IOException {
+            Files.createDirectories(folder);
+            String copy =
+                    "tar -c --exclude=node_modules --exclude=build node vectors | tar -x -C '%s'";
+            shell(CLIENTS, copy.formatted(folder)).run().requireDone();
+            Command.of(
+                            "npm",
+                            "ci",
+                            "--ignore-scripts",
+                            "--prefer-offline",
+                            "--no-audit",
+                            "--no-fund")
+                    .in(folder.resolve("node"))
+                    .runToInstall();
+            return folder.resolve("node");
+        }
+
+        @Override
+        Command example(Path project, Path file) {
+            return Command.of("node", file);
+        }
+
+        @Override
+        List<Command> checks(Path folder) throws IOException {
+            Path copy = prepared(folder);
+            Files.copy(ADAPTERS.resolve("adapter.mjs"), copy.resolve("adapter.mjs"));
+            Files.copy(BENCHMARKS.resolve("bench.mjs"), copy.resolve("bench.mjs"));
+            return List.of(Command.of("npm", "run", "check").in(copy));
+        }
+    };
+
+    static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
+    static final Path CLIENTS = ROOT.resolve("clients");
+    private static final Path ADAPTERS = ROOT.resolve("integration-tests/conformance");
+    private static final Path BENCHMARKS = ROOT.resolve("integration-tests/benchmarks/clients");
+    private static final String STATICCHECK =
+            "honnef.co/go/tools/cmd/staticcheck@" + System.getProperty("staticcheck.version");
+
+    private final String folderName;
+    private final String extension;
+
+    Toolchain(String folderName, String extension) {
+        this.folderName = folderName;
+        this.extension = extension;
+    }
+
+    /** Builds the package, and installs it with its adapter into an empty project. */
+    abstract List<Library> install(Path project) throws IOException;
+
+    /** Returns how to run a program in that project. */
+    abstract Command example(Path project, Path file);
+
+    /** Returns the linters, the type checker and the package's own tests. They may use a folder. */
+    abstract List<Command> checks(Path folder) throws IOException;
+
+    Path source() {
+        return CLIENTS.resolve(folderName);
+    }
+
+    String extension() {
+        return extension;
+    }
+
+    Page readme() throws IOException {
+        return Page.read(source().resolve("README.md"));
+    }
+
+    static Library python(String name, Path packages, String style) {
+        List<String> command =
+                List.of(
+                        Python.INTERPRETER.toString(),
+                        "-B",
+                        ADAPTERS.resolve("adapter.py").toString(),
+                        style);
+        return new Library(
+                name, Library.ALL_CODECS, command, Map.of("PYTHONPATH", packages.toString()));
+    }
+
+    static Command shell(Path folder, String script) {
+        return Command.of("bash", "-e", "-o", "pipefail", "-c", script).in(folder);
+    }
+}
