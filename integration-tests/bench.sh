@@ -7,6 +7,7 @@
 #   bench.sh store [options]       whole logs on a disk; --help lists the options
 #   bench.sh failover [options]    how long writes stand still when nodes fail; --help lists the options
 #   bench.sh compare [options]     Taffrail and Kafka in turn; --help lists the options
+#   bench.sh clients [options]     the Python, Go and Node packages beside Kafka's clients; --help lists the options
 #   bench.sh security [FLOOD...]   what TLS and permissions cost; a client beside floods
 #   bench.sh jmh [pattern] [...]   JMH's own command line; -h lists the options
 #
@@ -39,6 +40,21 @@ kafka_jars() {
             -Dkafka.version="$version" -DoutputDirectory="$folder" >&2 || return
     fi
     echo "$folder"
+}
+
+# Installs the programs of benchmarks/clients, with the packages of this tree and Kafka's clients.
+install_clients() {
+    mkdir -p "$1"
+    cp "$module"/clients/* "$1"
+    (
+        cd "$1"
+        [[ -d venv ]] || python3 -m venv venv
+        venv/bin/pip install --quiet --disable-pip-version-check --requirement requirements.txt "$root/clients/python"
+        go mod edit -replace "taffrail.io/api=$root/clients/go"
+        go mod tidy
+        go build
+        npm install --silent --no-audit --no-fund --install-links "$root/clients/node"
+    ) >&2
 }
 
 # Prints only jars, because the nodes of a benchmark start faster with them (ClassArchive).
@@ -83,13 +99,19 @@ case $command in
         exec "$java" -Xms1g -Xmx1g $(jvm_args) ${JAVA_ARGS:-} \
             -cp "$(class_path)" io.taffrail.benchmark.security.SecurityBenchmark "$@"
         ;;
-    compare)
+    compare | clients)
         [[ -f $class_path_file && -z $(find "$root"/{*,*/*}/src/main -newer "$class_path_file" -print -quit) ]] || build
         "$root/bin/taffrail-train" # also builds what the launcher lacks, before any time is measured
         kafka=$(kafka_jars)
+        main=Compare
+        if [[ $command == clients ]]; then
+            rm -rf "$module/target/clients/node_modules" # npm would keep an older copy of the package
+            install_clients "$module/target/clients"
+            main=ClientSpeed
+        fi
         # shellcheck disable=SC2046,SC2086
         exec "$java" -Xms2g -Xmx2g $(jvm_args) -Dcompare.launcher="$root/bin/taffrail" -Dcompare.kafka="$kafka" ${JAVA_ARGS:-} \
-            -cp "$(class_path)" io.taffrail.benchmark.compare.Compare "$@"
+            -Dclients.programs="$module/target/clients" -cp "$(class_path)" "io.taffrail.benchmark.compare.$main" "$@"
         ;;
     jmh)
         # shellcheck disable=SC2046,SC2086

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import com.google.common.io.MoreFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Comparison of the client packages with Kafka's clients in the same languages.
+ *
+ * <p>A program in {@code benchmarks/clients} gets a library, "produce" or "consume", an address, a
+ * topic, the size of a value and the number of records. After a fifth of them and at their end, it
+ * prints its seconds, its CPU seconds and its resident bytes.
+ */
+@Command(
+        name = "bench.sh clients",
+        mixinStandardHelpOptions = true,
+        showDefaultValues = true,
+        description = "Compare the client packages with Kafka's clients. Needs Linux.")
+public final class ClientSpeed implements Callable<Integer> {
+    /** System property with the folder in which the programs are installed. */
+    private static final String PROGRAMS = "clients.programs";
+
+    private static final int PARTITIONS = 6;
+    private static final int MEMORY_RECORDS = 10_000_000;
+
+    /** Languages. Their numbers of small records take a few seconds. */
+    enum Language {
+        PYTHON(
+                "venv/bin/python bench.py",
+                400_000,
+                "taffrail taffrail-aio aiokafka confluent-kafka"),
+        GO("./bench", 4_000_000, "taffrail franz-go"),
+        NODE("node bench.mjs", 600_000, "taffrail kafkajs");
+
+        private final String program;
+        private final int records;
+        private final String libraries;
+
+        Language(String program, int records, String libraries) {
+            this.program = program;
+            this.records = records;
+            this.libraries = libraries;
+        }
+
+        List<String> libraries() {
+            return List.of(libraries.split(" "));
+        }
+    }
+
+    private record Result(
+            double recordsPerSecond, double cpuMicros, double firstMb, double lastMb) {}
+
+    @Option(
+            names = "--languages",
+            split = ",",
+            description = "Run these of ${COMPLETION-CANDIDATES}.")
+    private List<Language> languages = List.of(Language.values());
+
+    @Option(
+            names = "--rounds",
+            description = "Run each library so many times, after one that warms the brokers.")
+    private int rounds = 5;
+
+    @Option(
+            names = "--memory",
+            description = "Instead, watch the packages' memory over ten million records.")
+    private boolean memory;
+
+    @Option(names = "--directory", description = "Keep the nodes' data below this folder.")
+    private Path directory = Path.of(System.getProperty("java.io.tmpdir"));
+
+    private Bench taffrail;
+    private Bench kafka;
+
+    public static void main(String[] args) {
+        Jvm.prepare();
+        System.exit(
+                new CommandLine(new ClientSpeed())
+                        .setCaseInsensitiveEnumValuesAllowed(true)
+                        .execute(args));
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        if (rounds < 1 || !Files.isDirectory(directory)) {
+            System.err.println("--rounds must be at least 1, and --directory an existing folder");
+            return CommandLine.ExitCode.USAGE;
+        }
+        Path folder = Files.createTempDirectory(directory, "clients");
+        try (Bench ours = new Bench(Product.TAFFRAIL, Workload.Suite.ONE);
+                Bench theirs = new Bench(Product.KAFKA, Workload.Suite.ONE)) {
+            taffrail = ours;
+            kafka = theirs;
+            taffrail.start(folder.resolve("taffrail"));
+            kafka.start(folder.resolve("kafka"));
+            System.out.println(
+                    memory
+                            ? "| language | workload | MB after 2 million records | after 10 million |"
+                            : "| language | workload | library | records/s | CPU µs/record | taffrail's rate / this one's |");
+            for (Language language : languages) {
+                if (memory) {
+                    watchMemory(language);
+                } else {
+                    compare(language, 100, language.records);
+                    compare(language, 1_000, language.records / 4);
+                }
+            }
+        }
+        MoreFiles.deleteRecursively(folder);
+        return 0;
+    }
+
+    private void watchMemory(Language language) throws Exception {
+        run(language, "taffrail", 100, MEMORY_RECORDS)
+                .forEach(
+                        (mode, result) ->
+                                System.out.printf(
+                                        Locale.ROOT,
+                                        "| %s | %s | %.0f | %.0f |%n",
+                                        language,
+                                        mode,
+                                        result.firstMb(),
+                                        result.lastMb()));
+    }
+
+    /** Runs the libraries in turn. A ratio is the median of those of the rounds. */
+    private void compare(Language language, int size, int records) throws Exception {
+        Map<String, List<Map<String, Result>>> results = new LinkedHashMap<>();
+        for (int round = 0; round <= rounds; round++) {
+            for (String library : language.libraries()) {
+                Map<String, Result> result = run(language, library, size, records);
+                if (round > 0) {
+                    results.computeIfAbsent(library, none -> new ArrayList<>()).add(result);
+                }
+            }
+        }
+        for (String mode : List.of("produce", "consume")) {
+            List<Result> ours =
+                    results.get("taffrail").stream().map(round -> round.get(mode)).toList();
+            results.forEach(
+                    (library, all) ->
+                            print(
+                                    "| %s | %s %d B | %s".formatted(language, mode, size, library),
+                                    all.stream().map(round -> round.get(mode)).toList(),
+                                    ours));
+        }
+    }
+
+    private void print(String title, List<Result> results, List<Result> ours) {
+        double[] ratios =
+                IntStream.range(0, rounds)
+                        .mapToDouble(
+                                i ->
+                                        ours.get(i).recordsPerSecond()
+                                                / results.get(i).recordsPerSecond())
+                        .sorted()
+                        .toArray();
+        System.out.printf(
+                Locale.ROOT,
+                "%s | %,.0f | %.2f | %.2f (%.2f to %.2f) |%n",
+                title,
+                median(results, Result::recordsPerSecond),
+                median(results, Result::cpuMicros),
+                ratios[rounds / 2],
+                ratios[0],
+                ratios[rounds - 1]);
+    }
+
+    private static double median(List<Result> results, ToDoubleFunction<Result> figure) {
+        return results.stream().mapToDouble(figure).sorted().toArray()[results.size() / 2];
+    }
+
+    /** Fills a new topic with default settings, and reads it in a new group. */
+    private Map<String, Result> run(Language language, String library, int size, int records)
+            throws Exception {
+        Bench bench = library.startsWith("taffrail") ? taffrail : kafka;
+        String topic = bench.topic(Load.KEYED.withPartitions(PARTITIONS));
+        Map<String, Result> results = new LinkedHashMap<>();
+        for (String mode : List.of("produce", "consume")) {
+            String command =
+                    "%s %s %s %s %s %d %d"
+                            .formatted(
+                                    language.program,
+                                    library,
+                                    mode,
+                                    bench.bootstrap(),
+                                    topic,
+                                    size,
+                                    records);
+            results.put(mode, measure(command, records - records / 5));
+        }
+        bench.client().deleteTopic(topic);
+        return results;
+    }
+
+    private static Result measure(String command, int records)
+            throws IOException, InterruptedException {
+        Process process =
+                new ProcessBuilder(command.split(" "))
+                        .directory(Path.of(System.getProperty(PROGRAMS)).toFile())
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
+                        .start();
+        double[] marks =
+                process.inputReader()
+                        .lines()
+                        .flatMap(line -> Stream.of(line.split(" ")))
+                        .mapToDouble(Double::parseDouble)
+                        .toArray();
+        if (process.waitFor() != 0 || marks.length != 6) {
+            throw new IOException("this has failed: " + command);
+        }
+        return new Result(
+                records / (marks[3] - marks[0]),
+                (marks[4] - marks[1]) * 1e6 / records,
+                marks[2] / 1e6,
+                marks[5] / 1e6);
+    }
+}
