@@ -42,7 +42,25 @@
       <outputDirectory>examples/python</outputDirectory>
       <includes>
         <include>*.py</include>
-        <include>pyproject.toml</include>
+      </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <!-- As sources, so that this build needs no other toolchain than Java's. -->
+      <directory>../clients</directory>
+      <outputDirectory>clients</outputDirectory>
+      <includes>
+        <include>PROTOCOL.md</include>
+        <include>vectors/*.json</include>
+        <include>*/README.md</include>
+        <include>python/pyproject.toml</include>
+        <include>python/src/**/*.py</include>
+        <include>python/src/**/*.pyi</include>
+        <include>python/src/**/py.typed</include>
+        <include>go/**</include>
+        <include>node/*.json</include>
+        <include>node/src/**</include>
       </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

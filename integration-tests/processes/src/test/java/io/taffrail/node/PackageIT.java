@@ -70,6 +70,9 @@ class PackageIT {
                                 "protos/google/rpc/status.proto",
                                 "protos/google/protobuf/timestamp.proto",
                                 "examples/python/producer.py",
+                                "clients/python/src/taffrail/v1/records_pb2.py",
+                                "clients/go/go.sum",
+                                "clients/node/package-lock.json",
                                 "deploy/helm/taffrail/templates/statefulset.yaml",
                                 "deploy/kubernetes/taffrail.yaml",
                                 "deploy/monitoring/alerts.yml"))
