@@ -18,7 +18,7 @@ import java.util.List;
  * @param maxUncommittedBytes bytes that may be delivered and not committed; {@link #NO_LIMIT} for a
  *     reader without a group that set none
  * @param maxUncommittedRecords the same for records
- * @param paced whether the client chose neither limit, so that its pace decides (C1)
+ * @param paced whether the pace of the client decides, within the limit of bytes (C1)
  */
 record ConsumeTerms(
         boolean decoded,
@@ -62,7 +62,8 @@ record ConsumeTerms(
                 open.getAcceptCompressionList().stream().distinct().toList(),
                 uncommittedBytes == 0 ? usualBytes : uncommittedBytes,
                 uncommittedRecords == 0 ? NO_LIMIT : uncommittedRecords,
-                uncommittedRecords == 0 && uncommittedBytes == 0 && !open.hasReader());
+                uncommittedRecords == 0
+                        && (uncommittedBytes == 0 ? !open.hasReader() : open.getPaced()));
     }
 
     /** Returns whether delivery waits for the client's commits. */

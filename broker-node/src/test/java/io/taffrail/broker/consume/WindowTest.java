@@ -41,6 +41,16 @@ class WindowTest {
     }
 
     @Test
+    void aPacedClientWithMoreBytesStillHasAboutTwoSecondsOfWork() throws RefusedException {
+        ConsumeOpen.Builder open = ConsumeOpen.newBuilder().setMaxUncommittedBytes(8 << 20);
+        window = new Window(ConsumeTerms.of(open.setPaced(true).build()));
+
+        work(100, 50);
+
+        assertThat(uncommitted()).isBetween(40L, 45L);
+    }
+
+    @Test
     void aFastClientFarAwayGetsAllBytesAfterAFewRoundTrips() {
         for (int i = 0; i < 8; i++) {
             pass(100);
