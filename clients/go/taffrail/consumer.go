@@ -52,7 +52,7 @@ func (c *Client) Consume(ctx context.Context, topic, group string, handle Handle
 // Read passes the records of a topic to the handler, without a group. It ends as [Consumer.Run] does,
 // or with nil at the end that the options name.
 func (c *Client) Read(ctx context.Context, topic string, options ReadOptions, handle Handler) error {
-	terms := &pb.ConsumeOpen{MaxUncommittedBytes: 4 << 20, Reader: &pb.TopicReader{
+	terms := &pb.ConsumeOpen{Reader: &pb.TopicReader{
 		Topic: topic, Start: options.Start.proto(), UntilEnd: options.UntilEnd, Partitions: options.Partitions,
 	}}
 	reader := Consumer{client: c, subscription: newSubscription(c.connection, c.logger, terms, false)}
@@ -70,18 +70,21 @@ func (c *Consumer) Run(ctx context.Context, handle Handler) error {
 	}
 	return c.run(ctx, func(current *chunk) error {
 		var record Record
-		until := time.Now().Add(turn)
-		for i := range current.records {
+		var turnIsOver atomic.Bool
+		defer time.AfterFunc(turn, func() { turnIsOver.Store(true) }).Stop()
+		for i := range current.entries {
+			if err := current.read(i, &record); err != nil {
+				return err
+			}
 			current.given.Add(1)
-			record = current.records[i] // a copy, because the inbox needs the offset
 			err := handle(ctx, &record)
 			if err != nil && c.retry != nil {
-				err = c.repeat(ctx, current, &current.records[i], handle, err)
+				err = c.repeat(ctx, current, i, handle, err)
 			}
 			if err == nil || errors.Is(err, ErrStop) {
 				current.done.Add(1)
 			}
-			if err != nil || current.interrupted.Load() || ctx.Err() != nil || time.Until(until) < 0 {
+			if err != nil || current.interrupted.Load() || ctx.Err() != nil || turnIsOver.Load() {
 				return err
 			}
 		}
@@ -96,10 +99,13 @@ func (c *Consumer) RunBatches(ctx context.Context, handle func(context.Context, 
 		return errors.New("taffrail: Retrying needs a handler of single records")
 	}
 	return c.run(ctx, func(current *chunk) error {
-		current.given.Store(int32(len(current.records)))
-		err := handle(ctx, current.records)
-		if err == nil || errors.Is(err, ErrStop) {
-			current.done.Store(int32(len(current.records)))
+		records, err := current.readAll()
+		if err != nil {
+			return err
+		}
+		current.given.Store(int32(len(records)))
+		if err = handle(ctx, records); err == nil || errors.Is(err, ErrStop) {
+			current.done.Store(int32(len(records)))
 		}
 		return err
 	})

@@ -62,8 +62,8 @@ func (h *holding) at(p position) []*pb.GroupPosition {
 
 // chunk holds the records of one response. The handler's goroutine counts without the lock.
 type chunk struct {
+	delivery
 	holding     *holding
-	records     []Record
 	start, end  position
 	given       atomic.Int32 // records that the handler has got
 	done        atomic.Int32 // and finished
@@ -73,13 +73,13 @@ type chunk struct {
 
 func (c *chunk) position(count int) position {
 	switch count {
-	case len(c.records):
+	case len(c.entries):
 		return c.end
 	case 0:
 		return c.start
 	}
-	last := &c.records[count-1]
-	return position{last.Offset + 1, last.LeaderEpoch}
+	last := c.entries[count-1]
+	return position{last.offset + 1, last.leaderEpoch}
 }
 
 // inbox makes the decisions of a client of Consume, with or without a group (PROTOCOL.md). It does
@@ -131,7 +131,7 @@ func (in *inbox) disconnect() {
 	}
 }
 
-func (in *inbox) onResponse(response *pb.ConsumeResponse, records []Record) {
+func (in *inbox) onResponse(response *pb.ConsumeResponse, records delivery) {
 	if id := response.GetJoined().GetMemberId(); id != "" {
 		in.terms.Membership.MemberId = id
 	}
@@ -144,11 +144,11 @@ func (in *inbox) onResponse(response *pb.ConsumeResponse, records []Record) {
 	})
 	in.each(response.GetSought(), func(h *holding, _ position) { h.seeks-- })
 	if h := in.find(response.GetNext()); h != nil && h.seeks == 0 && !h.revoked {
-		for len(records) > 0 && records[0].Offset < h.received.offset { // the start is inside a batch
-			records = records[1:]
+		for len(records.entries) > 0 && records.entries[0].offset < h.received.offset { // the start is inside a batch
+			records = records.from(1)
 		}
 		end := positionOf(response.GetNext())
-		in.queue = append(in.queue, &chunk{holding: h, records: records, start: h.received, end: end})
+		in.queue = append(in.queue, &chunk{holding: h, delivery: records, start: h.received, end: end})
 		h.received = end
 	}
 }
@@ -237,13 +237,13 @@ func (in *inbox) finish() {
 	}
 	h, done := c.holding, int(c.done.Load())
 	if !c.void {
-		if h.taken = c.position(done); done < len(c.records) {
-			rest := &chunk{holding: h, records: c.records[done:], start: h.taken, end: c.end}
+		if h.taken = c.position(done); done < len(c.entries) {
+			rest := &chunk{holding: h, delivery: c.from(done), start: h.taken, end: c.end}
 			in.queue = slices.Insert(in.queue, 0, rest)
 		}
 		if !in.autoCommit {
 			in.send(&pb.ConsumeRequest{Consumed: h.at(h.taken)})
-		} else if done > 0 || len(c.records) == 0 {
+		} else if done > 0 || len(c.entries) == 0 {
 			h.processed = h.taken
 			in.send(&pb.ConsumeRequest{Commits: h.at(h.taken)})
 		}

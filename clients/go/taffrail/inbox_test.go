@@ -21,9 +21,9 @@ func assignedInbox() *inbox {
 }
 
 func (in *inbox) deliver(from, to int64) {
-	var records []Record
+	var records delivery
 	for offset := from; offset < to; offset++ {
-		records = append(records, Record{Offset: offset})
+		records.entries = append(records.entries, entry{offset: offset})
 	}
 	in.onResponse(&pb.ConsumeResponse{Next: at(to)[0]}, records)
 }
@@ -32,8 +32,8 @@ func (in *inbox) expectOffsets(t *testing.T, want ...int64) {
 	t.Helper()
 	var got []int64
 	for c := in.take(); c != nil; c = in.take() {
-		for _, record := range c.records {
-			got = append(got, record.Offset)
+		for _, record := range c.entries {
+			got = append(got, record.offset)
 			c.done.Add(1)
 		}
 		in.finish()
@@ -59,7 +59,7 @@ func TestRecordsInFlightDuringASeekAreDropped(t *testing.T) {
 	in := assignedInbox()
 	in.seek(in.find(at(0)[0]), 7)
 	in.deliver(8, 10)
-	in.onResponse(&pb.ConsumeResponse{Sought: at(7)}, nil)
+	in.onResponse(&pb.ConsumeResponse{Sought: at(7)}, delivery{})
 	in.deliver(7, 9)
 	in.expectOffsets(t, 7, 8)
 }
@@ -74,7 +74,7 @@ func TestAReleaseIsRepeatedUntilItIsStored(t *testing.T) {
 	if released := in.requests[0].Released; len(released) != 1 || released[0].Position.Offset != 1 {
 		t.Errorf("released %v", released)
 	}
-	if in.onResponse(&pb.ConsumeResponse{Committed: at(1)}, nil); len(in.holdings) > 0 {
+	if in.onResponse(&pb.ConsumeResponse{Committed: at(1)}, delivery{}); len(in.holdings) > 0 {
 		t.Error("the partition is kept")
 	}
 }

@@ -9,8 +9,6 @@ import (
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
-
-	pb "taffrail.io/api/taffrail/v1"
 )
 
 // Record is a record to send, or one that was read.
@@ -120,102 +118,4 @@ func (r *Record) appendTo(to []byte, deltaMs int64) []byte {
 		to = protowire.AppendVarint(protowire.AppendTag(to, 4, protowire.VarintType), delta)
 	}
 	return to
-}
-
-// fields walks over an encoded message. It stops at the end, or with a negative length.
-type fields struct {
-	rest   []byte
-	number protowire.Number
-	bytes  []byte
-	varint uint64
-	length int
-}
-
-func (f *fields) next() bool {
-	if len(f.rest) == 0 {
-		return false
-	}
-	var kind protowire.Type
-	if f.number, kind, f.length = protowire.ConsumeTag(f.rest); f.length < 0 {
-		return false
-	}
-	switch f.rest = f.rest[f.length:]; kind {
-	case protowire.BytesType:
-		f.bytes, f.length = protowire.ConsumeBytes(f.rest)
-		f.bytes = f.bytes[:len(f.bytes):len(f.bytes)] // an append must not change the next record
-	case protowire.VarintType:
-		f.varint, f.length = protowire.ConsumeVarint(f.rest)
-	default:
-		f.length = protowire.ConsumeFieldValue(f.number, kind, f.rest)
-	}
-	if f.length >= 0 {
-		f.rest = f.rest[f.length:]
-	}
-	return f.length >= 0
-}
-
-// decode returns the records of batches. Their keys and values share the batches' memory.
-func decode(topic string, partition int32, batches []*pb.RecordBatch) ([]Record, error) {
-	count := 0
-	for _, batch := range batches {
-		count += int(batch.GetRecordCount())
-	}
-	records := make([]Record, 0, min(max(count, 0), 1<<20))
-	for _, batch := range batches {
-		plain, err := decompress(batch)
-		if err != nil {
-			return nil, err
-		}
-		blank := Record{Topic: topic, Partition: partition, LeaderEpoch: batch.GetLeaderEpoch()}
-		blank.Offset, blank.AppendTime = batch.GetBaseOffset(), time.UnixMilli(batch.GetAppendTimeMs())
-		list := fields{rest: plain}
-		for list.next() {
-			if list.number != 1 {
-				continue
-			}
-			records = append(records, blank)
-			record := &records[len(records)-1]
-			if err := record.parse(list.bytes, batch); err != nil {
-				return nil, err
-			}
-			blank.Offset = record.Offset + 1
-		}
-		if list.length < 0 {
-			return nil, protowire.ParseError(list.length)
-		}
-	}
-	return records, nil
-}
-
-func (r *Record) parse(encoded []byte, batch *pb.RecordBatch) error {
-	timeMs := batch.GetBaseTimestampMs()
-	field := fields{rest: encoded}
-	for field.next() {
-		switch field.number {
-		case 1:
-			r.Key = field.bytes
-		case 2:
-			r.Value = field.bytes
-		case 3:
-			r.Headers = append(r.Headers, parseHeader(field.bytes))
-		case 4:
-			timeMs += protowire.DecodeZigZag(field.varint)
-		case 5:
-			r.Offset = batch.GetBaseOffset() + int64(field.varint)
-		}
-	}
-	r.Timestamp = time.UnixMilli(timeMs)
-	return protowire.ParseError(field.length)
-}
-
-func parseHeader(encoded []byte) (header Header) {
-	for field := (fields{rest: encoded}); field.next(); {
-		switch field.number {
-		case 1:
-			header.Key = string(field.bytes)
-		case 2:
-			header.Value = field.bytes
-		}
-	}
-	return header
 }

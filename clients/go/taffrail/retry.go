@@ -48,14 +48,18 @@ func (c *Consumer) checkRetry(ctx context.Context) error {
 }
 
 // repeat handles a record whose first attempt has failed. It returns nil if the record is done.
-func (c *Consumer) repeat(ctx context.Context, current *chunk, record *Record, handle Handler, err error) error {
+func (c *Consumer) repeat(ctx context.Context, current *chunk, index int, handle Handler, err error) error {
 	attempts, backoff := cmp.Or(c.retry.Attempts, 3), cmp.Or(c.retry.Backoff, time.Second)
 	for attempt := 1; ; attempt++ {
 		if err == nil || errors.Is(err, ErrStop) || ctx.Err() != nil {
 			return err
 		}
+		var record Record // anew, because the handler may have changed it
+		if err := current.read(index, &record); err != nil {
+			return err
+		}
 		if attempt == attempts {
-			return c.giveUp(ctx, record, attempts, err)
+			return c.giveUp(ctx, &record, attempts, err)
 		}
 		rest, cancel := context.WithTimeout(ctx, backoff)
 		interrupted := c.subscription.until(rest, current.interrupted.Load)
@@ -63,8 +67,7 @@ func (c *Consumer) repeat(ctx context.Context, current *chunk, record *Record, h
 			return errInterrupted
 		}
 		backoff = max(backoff, min(2*backoff, maxBackoff))
-		copied := *record
-		err = handle(ctx, &copied)
+		err = handle(ctx, &record)
 	}
 }
 

@@ -41,6 +41,7 @@ type subscription struct {
 
 func newSubscription(c *connection, logger *slog.Logger, terms *pb.ConsumeOpen, autoCommit bool) *subscription {
 	terms.Delivery, terms.MaxMessageBytes = pb.Delivery_DELIVERY_BATCHES, maxMessageBytes
+	terms.MaxResponseBytes, terms.MaxUncommittedBytes, terms.Paced = 1<<20, 8<<20, true
 	terms.AcceptCompression = accepted
 	return &subscription{
 		connection: c,
@@ -85,7 +86,7 @@ func (s *subscription) next(ctx context.Context) (c *chunk, err error) {
 			if s.isSilent() {
 				return false
 			}
-			if c = s.inbox.take(); c == nil || len(c.records) > 0 {
+			if c = s.inbox.take(); c == nil || len(c.entries) > 0 {
 				return c != nil || s.ended
 			}
 		}
@@ -206,7 +207,7 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 	defer writing.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := stub.Consume(ctx)
+	stream, err := stub.Consume(ctx, grpc.ForceCodecV2(newConsumeCodec()))
 	if err != nil {
 		return err
 	}

@@ -16,8 +16,8 @@ import (
 	"google.golang.org/genproto/googleapis/rpc/code"
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/mem"
 	"google.golang.org/grpc/status"
-	"google.golang.org/protobuf/proto"
 
 	pb "taffrail.io/api/taffrail/v1"
 )
@@ -54,6 +54,11 @@ func TestHashes(t *testing.T) {
 	}
 }
 
+func recordsOf(batches ...*pb.RecordBatch) []Record {
+	decoded := must(decode("t", 0, batches))
+	return must(decoded.readAll())
+}
+
 type batchVector struct {
 	Name    string
 	Entry   hexBytes `json:"entry_hex"`
@@ -66,9 +71,9 @@ type batchVector struct {
 
 func TestBatchesAreDecodedAndEncodedAgain(t *testing.T) {
 	for _, vector := range vectors[struct{ Batches []batchVector }]("batches.json", "").Batches {
-		var response pb.FetchResponse
-		must(0, proto.Unmarshal(vector.Entry, &response))
-		batch, records := response.Batches[0], must(decode("t", 0, response.Batches))
+		var response pb.ConsumeResponse
+		must(0, newConsumeCodec().Unmarshal(mem.BufferSlice{mem.SliceBuffer(vector.Entry)}, &response))
+		batch, records := response.Batches[0], recordsOf(response.Batches...)
 		if len(records) != len(vector.Records) {
 			t.Fatalf("%s: %d records", vector.Name, len(records))
 		}
@@ -91,8 +96,8 @@ func TestBatchesAreDecodedAndEncodedAgain(t *testing.T) {
 }
 
 func TestUnknownFieldsAreSkipped(t *testing.T) {
-	batch := &pb.RecordBatch{Records: must(hex.DecodeString("0a081201763a017840011001"))}
-	if records := must(decode("t", 0, []*pb.RecordBatch{batch})); len(records) != 1 || string(records[0].Value) != "v" {
+	batch := &pb.RecordBatch{RecordCount: 1, Records: must(hex.DecodeString("0a081201763a017840011001"))}
+	if records := recordsOf(batch); len(records) != 1 || string(records[0].Value) != "v" {
 		t.Errorf("decoded %v", records)
 	}
 }

@@ -39,7 +39,6 @@ const DEFAULTS: options.Settings = {
   connectTimeoutMs: 10_000,
   warn: (message) => console.warn(`taffrail: ${message}`),
 };
-const READ_AHEAD_BYTES = 4 << 20;
 const [admin, groups] = [AdminService.method, GroupService.method];
 
 /**
@@ -161,7 +160,7 @@ export class Client implements AsyncDisposable {
   /** Returns a reader without a group. */
   read(topic: string, { start, untilEnd, partitions, signal }: options.ReadOptions = {}): Reader {
     const reader = { topic, start: startPosition(start), untilEnd, partitions };
-    return new Reader(this.#subscribe({ reader, maxUncommittedBytes: READ_AHEAD_BYTES }, false, signal));
+    return new Reader(this.#subscribe({ reader }, false, signal));
   }
 
   #subscribe(

@@ -43,6 +43,7 @@ export class Subscription {
       MAX_MESSAGE_BYTES,
       ACCEPTED,
     ];
+    [terms.maxResponseBytes, terms.maxUncommittedBytes, terms.paced] = [1 << 20, 8 << 20, true];
     this.inbox = new Inbox(terms, autoCommit);
   }
 

@@ -91,12 +91,14 @@ class Send(NamedTuple):
     identity: Identity
     sequence: int
 
-    def to_request(self, codec: str) -> log.ProduceRequest:
+    def write_to(self, request: log.ProduceRequest, codec: str) -> None:
         batch = self.batch
         if batch.payload is None:
             batch.payload = compress(batch.records.SerializeToString(), codec)
             batch.records = wire.Records()
-        request = log.ProduceRequest(slot=self.slot, expected_base_offset=batch.expected_offset)
+        request.slot = self.slot
+        if batch.expected_offset is not None:
+            request.expected_base_offset = batch.expected_offset
         request.batches.add(
             compression=batch.payload[0],
             records=batch.payload[1],
@@ -108,7 +110,6 @@ class Send(NamedTuple):
             producer_epoch=self.identity.epoch,
             base_sequence=self.sequence,
         )
-        return request
 
 
 class Outbox:

@@ -22,7 +22,7 @@ from taffrail.v1.log_service_pb2_grpc import LogServiceStub
 
 _MAX_UNSEEN_FAILURES = 1_000
 _FRESH_SECONDS = 1  # age of a topic's description up to which it may refuse a record
-_PART_OVERHEAD_BYTES = 8
+_REQUEST_OVERHEAD_BYTES = 400  # at most, beside its records
 
 
 class Producer:
@@ -270,23 +270,30 @@ class Producer:
                 wait = None if work else self._work.wait(due - time.monotonic())
             if wait:
                 block(wait)
-            requests = (each.to_request(codec) if isinstance(each, Send) else each for each in work)
-            yield from _in_parts(requests, self._parts_bytes)
+            for parts in _in_parts(work, self._parts_bytes):
+                message = log.ProduceRequest()
+                for each in parts:
+                    request = message.parts.add() if len(parts) > 1 else message
+                    if isinstance(each, Send):
+                        each.write_to(request, codec)
+                    else:
+                        request.CopyFrom(each)
+                yield message
 
 
-def _in_parts(requests: Iterator[log.ProduceRequest], limit: int) -> Iterator[log.ProduceRequest]:
+def _in_parts(
+    work: list[log.ProduceRequest | Send], limit: int
+) -> Iterator[list[log.ProduceRequest | Send]]:
     """Joins requests, because each message waits for the interpreter lock several times."""
-    parts: list[log.ProduceRequest] = []
-    size = 0
-    for request in requests:
-        more = request.ByteSize() + _PART_OVERHEAD_BYTES
-        if parts and size + more > limit:
-            yield log.ProduceRequest(parts=parts) if len(parts) > 1 else parts[0]
-            parts, size = [], 0
-        parts.append(request)
+    first = size = 0
+    for index, each in enumerate(work):
+        more = _REQUEST_OVERHEAD_BYTES + (each.batch.size if isinstance(each, Send) else 0)
+        if index > first and size + more > limit:
+            yield work[first:index]
+            first, size = index, 0
         size += more
-    if parts:
-        yield log.ProduceRequest(parts=parts) if len(parts) > 1 else parts[0]
+    if work:
+        yield work[first:]
 
 
 def _refusal(topic: Topic, size: int, partition: int | None) -> TaffrailError | None:

@@ -4,10 +4,12 @@
 import struct
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from itertools import repeat
 from typing import Any, NamedTuple, TypeAlias
 
 import cramjam
 
+from taffrail._columns import columns
 from taffrail.v1 import records_pb2 as wire
 
 Data: TypeAlias = bytes | str
@@ -114,23 +116,12 @@ def compress(plain: bytes, codec: str) -> tuple[wire.Compression, bytes]:
 
 def decode(topic: str, partition: int, batches: Iterable[wire.RecordBatch]) -> list[Record]:
     decoded: list[Record] = []
-    create = tuple.__new__  # twice as fast as the constructor of a named tuple
     for batch in batches:
         plain = batch.records
         if batch.compression > wire.COMPRESSION_NONE:
             plain = bytes(_DECOMPRESSORS[batch.compression](plain))
-        base_ms, append_ms = batch.base_timestamp_ms, batch.append_time_ms
-        base_offset, epoch = batch.base_offset, batch.leader_epoch
-        has_gaps = batch.record_count <= batch.last_offset_delta
-        offset = base_offset - 1
-        for each in wire.Records.FromString(plain).records:
-            offset += 1
-            if has_gaps and each.HasField("offset_delta"):
-                offset = base_offset + each.offset_delta
-            key = each.key or (b"" if each.HasField("key") else None)
-            value = each.value or (b"" if each.HasField("value") else None)
-            headers = [(h.key, h.value) for h in found] if (found := each.headers) else ()
-            time_ms = base_ms + each.timestamp_delta_ms
-            fields = (topic, partition, offset, key, value, headers, time_ms, append_ms, epoch)
-            decoded.append(create(Record, fields))
+        own = columns(batch, plain)
+        leader = repeat(batch.append_time_ms), repeat(batch.leader_epoch)
+        rows = zip(repeat(topic), repeat(partition), *own, *leader)
+        decoded.extend(map(tuple.__new__, repeat(Record), rows))  # no Python code for each record
     return decoded

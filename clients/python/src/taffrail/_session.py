@@ -19,8 +19,6 @@ from taffrail.v1 import group_service_pb2 as groups
 from taffrail.v1.admin_service_pb2_grpc import AdminServiceStub
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
 
-_READ_AHEAD_BYTES = 4 << 20
-
 
 class Session:
     """Connection, producer and subscriptions of one client. Thread-safe."""
@@ -89,7 +87,7 @@ class Session:
         reader = groups.TopicReader(
             topic=topic, start=start_position(start), until_end=until_end, partitions=partitions
         )
-        terms = groups.ConsumeOpen(reader=reader, max_uncommitted_bytes=_READ_AHEAD_BYTES)
+        terms = groups.ConsumeOpen(reader=reader)
         return self._subscribe(terms, False)
 
     def _subscribe(self, terms: groups.ConsumeOpen, auto_commit: bool) -> Subscription:

@@ -40,6 +40,7 @@ class Subscription:
         registry: set["Subscription"],
     ) -> None:
         terms.delivery, terms.max_message_bytes = log.DELIVERY_BATCHES, MAX_MESSAGE_BYTES
+        terms.max_response_bytes, terms.max_uncommitted_bytes, terms.paced = 1 << 20, 8 << 20, True
         terms.accept_compression.extend(ACCEPTED)
         self.terms = terms
         self._connection = connection
