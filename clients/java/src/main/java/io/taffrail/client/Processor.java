@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import io.taffrail.client.connection.Waits;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -117,7 +118,7 @@ public final class Processor {
     private void giveUp(ConsumerRecord record, Exception error) {
         retry.deadLetterTopic()
                 .map(topic -> DeadLetter.of(topic, record, groupId, retry.attempts(), error))
-                .ifPresent(letter -> TaffrailClient.await(producer.send(letter)));
+                .ifPresent(letter -> Waits.await(producer.send(letter)));
         LOG.error(
                 "{} failed {} times, and is {}",
                 record,
@@ -129,10 +130,7 @@ public final class Processor {
     /** Only logs a failure, because it would hide the one that ends {@link #run}. */
     private void commitDone() {
         try {
-            done.values().stream()
-                    .map(consumer::commitAsync)
-                    .toList()
-                    .forEach(TaffrailClient::await);
+            done.values().stream().map(consumer::commitAsync).toList().forEach(Waits::await);
         } catch (TaffrailException | IllegalStateException e) {
             LOG.warn("group {}: the last commit failed, so records may be repeated", groupId, e);
         }
