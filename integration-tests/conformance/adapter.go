@@ -27,6 +27,10 @@ type newRecord struct {
 	TimestampMs *int64
 }
 
+type millis int64
+
+func (m millis) duration() time.Duration { return time.Duration(m) * time.Millisecond }
+
 type command struct {
 	ID                                  int
 	Op, Client, Topic, Group, Member    string
@@ -36,16 +40,16 @@ type command struct {
 	Manual, HoldAll                     bool
 	Partition                           int32
 	Start, Offset, ExpectedOffset       int64
-	PauseMs, HandlerMs, RejoinTimeoutMs time.Duration
+	PauseMs, HandlerMs, RejoinTimeoutMs millis
 	Options                             struct {
 		taffrail.Credentials
 		Compression                         string
 		BatchBytes, BufferBytes             int
-		DeliveryTimeoutMs, ConnectTimeoutMs time.Duration
+		DeliveryTimeoutMs, ConnectTimeoutMs millis
 	}
 	Retry *struct {
 		Attempts   int
-		BackoffMs  time.Duration
+		BackoffMs  millis
 		DeadLetter string
 	}
 }
@@ -138,8 +142,8 @@ func connect(c command) error {
 	add(isCodec, taffrail.WithCompression(codec))
 	add(given.BatchBytes > 0, taffrail.WithBatchBytes(given.BatchBytes))
 	add(given.BufferBytes > 0, taffrail.WithBufferBytes(given.BufferBytes))
-	add(given.DeliveryTimeoutMs > 0, taffrail.WithDeliveryTimeout(given.DeliveryTimeoutMs*time.Millisecond))
-	add(given.ConnectTimeoutMs > 0, taffrail.WithConnectTimeout(given.ConnectTimeoutMs*time.Millisecond))
+	add(given.DeliveryTimeoutMs > 0, taffrail.WithDeliveryTimeout(given.DeliveryTimeoutMs.duration()))
+	add(given.ConnectTimeoutMs > 0, taffrail.WithConnectTimeout(given.ConnectTimeoutMs.duration()))
 	client, err := taffrail.Connect(background, c.Bootstrap, options...)
 	clients.Store(c.Client, client)
 	return err
@@ -193,7 +197,7 @@ func send(client *taffrail.Client, c command) object {
 				sending.Done()
 			}
 		}
-		time.Sleep(c.PauseMs * time.Millisecond)
+		time.Sleep(c.PauseMs.duration())
 	}
 	sending.Wait()
 	return object{"results": results}
@@ -213,12 +217,12 @@ func read(client *taffrail.Client, c command) (object, error) {
 }
 
 func newMember(client *taffrail.Client, c command) *member {
-	options := []taffrail.ConsumerOption{taffrail.StaticMember("", c.RejoinTimeoutMs*time.Millisecond)}
+	options := []taffrail.ConsumerOption{taffrail.StaticMember("", c.RejoinTimeoutMs.duration())}
 	if c.Manual {
 		options = append(options, taffrail.ManualCommit())
 	}
 	if r := c.Retry; r != nil {
-		options = append(options, taffrail.Retrying(taffrail.Retry{Attempts: r.Attempts, Backoff: r.BackoffMs * time.Millisecond, DeadLetter: r.DeadLetter}))
+		options = append(options, taffrail.Retrying(taffrail.Retry{Attempts: r.Attempts, Backoff: r.BackoffMs.duration(), DeadLetter: r.DeadLetter}))
 	}
 	life, stop := context.WithCancel(background)
 	return &member{client.NewConsumer([]string{c.Topic}, c.Group, options...), life, stop, make(chan struct{})}
@@ -265,7 +269,7 @@ func (m *member) handler(c command) taffrail.Handler {
 				return err
 			}
 		}
-		time.Sleep(c.HandlerMs * time.Millisecond)
+		time.Sleep(c.HandlerMs.duration())
 		report("done")
 		return nil
 	}
