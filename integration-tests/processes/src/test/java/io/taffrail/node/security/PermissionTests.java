@@ -258,6 +258,14 @@ public abstract class PermissionTests {
                 .isEqualTo(LogError.ACCESS_DENIED);
     }
 
+    @Test
+    void aProducerIdWithoutATopicNeedsNoPermission() throws Exception {
+        var stub = LogServiceGrpc.newBlockingStub(node.channel(node.token("without-rules")));
+
+        assertThat(stub.initProducer(InitProducerRequest.getDefaultInstance()).getProducerId())
+                .isPositive();
+    }
+
     private static ConsumeResponse readWhole(ManagedChannel channel, String topic)
             throws Exception {
         var stream = GroupServiceGrpc.newBlockingV2Stub(channel).consume();
