@@ -34,7 +34,7 @@ const (
 var tokenPattern = regexp.MustCompile(`^[!-~]+$`)
 
 // connection chooses the broker to talk to. Each call and each stream has a channel of its own. So
-// it resolves the name and reads the credentials anew, and can leave a broker without disturbing
+// it resolves the name and reads the credentials again, and can leave a broker without disturbing
 // the others.
 type connection struct {
 	addresses []string

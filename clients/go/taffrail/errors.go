@@ -24,7 +24,7 @@ type Error struct {
 	Message string
 	// Metadata holds details of the reason, such as log_end_offset.
 	Metadata map[string]string
-	// MaybeStored says whether the records or the change may have been stored nevertheless.
+	// MaybeStored is true if the records or the change may be stored despite the error.
 	MaybeStored bool
 	// RetryAfter is the time that the broker asked the client to wait, or 0.
 	RetryAfter time.Duration

@@ -54,7 +54,7 @@ func (c *Consumer) repeat(ctx context.Context, current *chunk, index int, handle
 		if err == nil || errors.Is(err, ErrStop) || ctx.Err() != nil {
 			return err
 		}
-		var record Record // anew, because the handler may have changed it
+		var record Record // read again, because the handler may have changed it
 		if err := current.read(index, &record); err != nil {
 			return err
 		}

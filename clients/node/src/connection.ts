@@ -156,7 +156,7 @@ function channelCredentials({ tlsCa, tlsCert, tlsKey, tokenFile }: Credentials):
 
 /**
  * Choice of the broker to talk to. Each call and each stream has a channel of its own. So it resolves
- * the name and reads the credentials anew, and can leave a broker without disturbing the others.
+ * the name and reads the credentials again, and can leave a broker without disturbing the others.
  */
 export class Connection {
   readonly #metadata = new grpc.Metadata();

@@ -26,7 +26,7 @@ export class TaffrailError extends Error {
     readonly reason: string = code,
     /** Details of the reason, such as `log_end_offset`. */
     readonly metadata: Readonly<Record<string, string>> = {},
-    /** Whether the records or the change may have been stored nevertheless. */
+    /** True if the records or the change may be stored despite the error. */
     readonly maybeStored: boolean = false,
     /** Time that the broker asked the client to wait. */
     readonly retryAfterMs?: number,

@@ -55,7 +55,7 @@ export interface AppendOptions extends Abortable {
 export interface ReadOptions {
   /** Default: "earliest". */
   start?: Start;
-  /** Whether the loop ends after the records that exist, instead of waiting for new ones. */
+  /** If true, the loop ends after the records that exist, and does not wait for new ones. */
   untilEnd?: boolean;
   /** Default: all. */
   partitions?: number[];
@@ -65,9 +65,9 @@ export interface ReadOptions {
 
 export interface ConsumeOptions {
   group: string;
-  /** Where the group starts in topics that it has never read; not an offset. Default: "earliest". */
+  /** Start of the group in topics that it has never read; not an offset. Default: "earliest". */
   start?: Start;
-  /** Whether finished records are committed without `commit`. Default: true. */
+  /** If true, finished records are committed without `commit`. Default: true. */
   autoCommit?: boolean;
   /** Name under which the member keeps its partitions if it returns within `rejoinTimeoutMs`. */
   memberId?: string;
@@ -93,6 +93,6 @@ export interface TopicOptions extends Abortable {
   partitions?: number;
   replicas?: number;
   config?: Record<string, string>;
-  /** Whether an existing topic is no error. */
+  /** If true, the call also succeeds if the topic exists. */
   existOk?: boolean;
 }

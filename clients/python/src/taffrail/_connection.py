@@ -42,7 +42,7 @@ class Connection:
     """Choice of the broker to talk to. Thread-safe.
 
     Each call and each stream has a channel of its own. So it resolves the name and reads the
-    credentials anew, and can leave a broker without disturbing the others.
+    credentials again, and can leave a broker without disturbing the others.
     """
 
     def __init__(self, profile: Profile, request_timeout: float) -> None:

@@ -37,7 +37,7 @@ class TaffrailError(Exception):
         reason: Name from the API's table of errors, such as UNKNOWN_TOPIC. Without one, the code.
         code: Name of the gRPC status code.
         metadata: Details of the reason, such as log_end_offset.
-        maybe_stored: Whether the records or the change may have been stored nevertheless.
+        maybe_stored: True if the records or the change may be stored despite the error.
         retry_after: Seconds that the broker asked the client to wait, or None.
     """
 

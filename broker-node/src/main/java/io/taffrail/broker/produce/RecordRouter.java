@@ -45,7 +45,7 @@ final class RecordRouter {
                                 OptionalInt.empty()));
     }
 
-    /** Splits the records as every attempt with this cursor does, whatever has changed since. */
+    /** Splits the records by the cursor, so that a retry reaches the same partitions. */
     static List<AppendShare> route(TopicImage topic, List<NewRecord> records, AppendCursor cursor) {
         return route(
                 topic,

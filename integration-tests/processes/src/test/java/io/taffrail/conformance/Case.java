@@ -7,10 +7,10 @@ import java.lang.annotation.RetentionPolicy;
 /** Marks a method as a case. Its class has a constructor that takes the {@link Run}. */
 @Retention(RetentionPolicy.RUNTIME)
 @interface Case {
-    /** Whether only the soak runs the case. */
+    /** Returns whether only the soak runs the case. */
     boolean isLong() default false;
 
-    /** Whether the case is about something that only the packages offer, and Java does not. */
+    /** Returns whether the case tests a feature that the Java client does not have. */
     boolean notInJava() default false;
 
     /** Bugs for which the case must fail. */
