@@ -17,5 +17,5 @@ class ColumnsTest(unittest.TestCase):
             batch = wire.RecordBatch(base_offset=5, record_count=3, base_timestamp_ms=100)
             self.assertEqual(
                 list(zip(*_columns._one_by_one(batch, plain), strict=True)),
-                list(zip(*_columns.columns(batch, plain), strict=False)),
+                list(zip(*_columns.columns(batch, plain), strict=True)),
             )

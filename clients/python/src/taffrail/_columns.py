@@ -6,7 +6,7 @@ occurrences of a field that is not repeated. So with `records` declared as a sin
 fields are repeated, it collects all keys and all values by itself, several times as fast.
 """
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from itertools import repeat
 from typing import Any, TypeAlias
 
@@ -14,8 +14,8 @@ from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
 from taffrail.v1 import records_pb2 as wire
 
-Columns: TypeAlias = Sequence[Iterable[Any]]
-"""Offsets, keys, values, headers and times. The offsets decide the length."""
+Columns: TypeAlias = Sequence[Sequence[Any]]
+"""Offsets, keys, values, headers and times."""
 
 
 def _message_classes() -> list[Any]:
@@ -51,9 +51,9 @@ def columns(batch: wire.RecordBatch, plain: bytes) -> Columns:
     base_ms = batch.base_timestamp_ms
     return (
         range(batch.base_offset, batch.base_offset + count),
-        found.keys[:] or repeat(None),
-        found.values[:] or repeat(None),
-        repeat(()),
+        found.keys[:] or [None] * count,
+        found.values[:] or [None] * count,
+        [()] * count,
         [*repeat(base_ms, untimed), *map(base_ms.__add__, found.times[:])],
     )
 

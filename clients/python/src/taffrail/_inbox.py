@@ -2,7 +2,7 @@
 """State of a consumer: partitions, positions and records. No I/O, and no lock of its own."""
 
 from collections import deque
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -56,7 +56,7 @@ class Chunk:
     """Records of one response. The application counts `done` and `given` without a lock."""
 
     partition: Partition
-    records: list[Record]
+    records: Sequence[Record]
     start: Position
     end: Position
     given: int = 0  # records that the application has got
@@ -72,7 +72,8 @@ class Chunk:
             return self.end
         if count == 0:
             return self.start
-        return Position(self.records[count - 1].offset + 1, self.records[count - 1].leader_epoch)
+        last = self.records[count - 1]
+        return Position(last.offset + 1, last.leader_epoch)
 
 
 class Inbox:
@@ -114,7 +115,7 @@ class Inbox:
             partition.held.clear()
             partition.received, partition.seeks = partition.taken, 0
 
-    def on_response(self, response: api.ConsumeResponse, records: list[Record]) -> None:
+    def on_response(self, response: api.ConsumeResponse, records: Sequence[Record]) -> None:
         if response.joined.member_id:
             self._terms.membership.member_id = response.joined.member_id
         if response.HasField("changes"):

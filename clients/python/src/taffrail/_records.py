@@ -3,13 +3,13 @@
 
 import struct
 import time
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from itertools import repeat
-from typing import Any, NamedTuple, TypeAlias
+from typing import Any, NamedTuple, TypeAlias, overload
 
 import cramjam
 
-from taffrail._columns import columns
+from taffrail._columns import Columns, columns
 from taffrail.v1 import records_pb2 as wire
 
 Data: TypeAlias = bytes | str
@@ -114,14 +114,42 @@ def compress(plain: bytes, codec: str) -> tuple[wire.Compression, bytes]:
     return wire.COMPRESSION_NONE, plain
 
 
-def decode(topic: str, partition: int, batches: Iterable[wire.RecordBatch]) -> list[Record]:
-    decoded: list[Record] = []
+class Received(Sequence[Record]):
+    """Records of a response, as one list for each field.
+
+    A `Record` is made when it is needed. A buffer of them would keep the garbage collector busy
+    for a third of a consumer's time.
+    """
+
+    def __init__(self, fields: list[list[Any]]) -> None:
+        self._fields = fields
+
+    def __len__(self) -> int:
+        return len(self._fields[0])
+
+    def __iter__(self) -> Iterator[Record]:
+        rows = zip(*self._fields, strict=True)
+        return map(tuple.__new__, repeat(Record), rows)  # no Python code for each record
+
+    @overload
+    def __getitem__(self, index: int) -> Record: ...
+    @overload
+    def __getitem__(self, index: slice) -> "Received": ...
+    def __getitem__(self, index: int | slice) -> "Record | Received":
+        picked: list[Any] = [field[index] for field in self._fields]
+        return Received(picked) if isinstance(index, slice) else Record._make(picked)
+
+
+def decode(topic: str, partition: int, batches: Iterable[wire.RecordBatch]) -> Received:
+    fields: list[list[Any]] = [[] for _ in Record._fields]
     for batch in batches:
         plain = batch.records
         if batch.compression > wire.COMPRESSION_NONE:
             plain = bytes(_DECOMPRESSORS[batch.compression](plain))
         own = columns(batch, plain)
-        leader = repeat(batch.append_time_ms), repeat(batch.leader_epoch)
-        rows = zip(repeat(topic), repeat(partition), *own, *leader)
-        decoded.extend(map(tuple.__new__, repeat(Record), rows))  # no Python code for each record
-    return decoded
+        count = len(own[0])
+        place: Columns = [topic] * count, [partition] * count
+        leader: Columns = [batch.append_time_ms] * count, [batch.leader_epoch] * count
+        for field, more in zip(fields, (*place, *own, *leader), strict=True):
+            field.extend(more)
+    return Received(fields)
