@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -126,8 +127,9 @@ func (f *profileFile) read(required bool) error {
 	if err != nil {
 		return fmt.Errorf("cannot read the profiles: %w", err)
 	}
-	if yaml.Unmarshal(text, &f.profiles) != nil { // its error quotes the file, which may be a secret
-		return fmt.Errorf("%s must be YAML with names of profiles, each with its keys below, and none repeated", f.path)
+	if err := yaml.Unmarshal(text, &f.profiles); err != nil {
+		line := regexp.MustCompile(`line \d+: `).FindString(err.Error()) // the rest quotes the file, which may be a secret
+		return fmt.Errorf("%s: %sexpected YAML with names of profiles, each with its keys below, and none repeated", f.path, line)
 	}
 	return nil
 }

@@ -91,10 +91,8 @@ class ProfileFile {
     required: boolean,
   ) {
     const exists = required || lstatSync(path, { throwIfNoEntry: false });
-    const document = parseDocument(exists ? readFileSync(path, "utf8") : "", {
-      schema: "failsafe",
-      merge: true,
-    });
+    const text = exists ? readFileSync(path, "utf8").replace(/\r\n?/g, "\n") : ""; // the parser misses a lone CR
+    const document = parseDocument(text, { schema: "failsafe", merge: true });
     const [error] = document.errors; // its message quotes the file, which may be a secret
     if (error) throw new Error(`${path} is not valid YAML: line ${error.linePos?.[0].line}: ${error.code}`);
     this.#profiles = this.#mapping(document.toJS());
