@@ -168,7 +168,7 @@ final class ConsumeStream
 
     @Override
     public void onHalfClose() {
-        if (!leaving && !(source instanceof WholeTopic)) {
+        if (!leaving && (source == null || source.needsLeave())) {
             stream.end(
                     StatusTranslator.toStatus(
                             LogFailure.invalidArgument(

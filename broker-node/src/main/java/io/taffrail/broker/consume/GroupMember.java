@@ -96,6 +96,11 @@ final class GroupMember implements PartitionSource, GroupAccess.Listener {
     }
 
     @Override
+    public boolean needsLeave() {
+        return true;
+    }
+
+    @Override
     public boolean hasLostCoordinator() {
         return nowMs() - answeredMs >= Reachability.SILENCE.toMillis();
     }

@@ -71,6 +71,9 @@ sealed interface PartitionSource permits GroupMember, WholeTopic {
 
     boolean hasLostCoordinator();
 
+    /** Returns whether the client must send {@code leave} before it ends its requests. */
+    boolean needsLeave();
+
     /** Called about twice a second. */
     void onTick();
 

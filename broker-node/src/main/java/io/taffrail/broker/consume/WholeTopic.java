@@ -176,6 +176,11 @@ final class WholeTopic implements PartitionSource {
     }
 
     @Override
+    public boolean needsLeave() {
+        return false;
+    }
+
+    @Override
     public boolean hasLostCoordinator() {
         return false;
     }
