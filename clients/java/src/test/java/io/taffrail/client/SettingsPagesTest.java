@@ -28,9 +28,10 @@ class SettingsPagesTest {
     }
 
     @Test
-    void consumingListsTheSettingsOfBothConsumers() throws Exception {
+    void consumingListsTheSettingsOfAllConsumers() throws Exception {
         assertListed("consuming.md", ConsumerSettings.defaults());
         assertListed("consuming.md", GroupConsumerSettings.defaults());
+        assertListed("consuming.md", RetrySettings.defaults());
     }
 
     private static void assertListed(String page, Record defaults) throws Exception {
