@@ -37,14 +37,28 @@ class PackagesIT {
         Command.of(Toolchain.CLIENTS.resolve("generate"), "--check").run().requireDone();
     }
 
-    /** Runs the README's first block in an empty folder, with the newest libraries that fit. */
     @Tag("soak")
     @ParameterizedTest
     @EnumSource
     void installsFromACloneAsItsReadmeSays(Toolchain toolchain) throws IOException {
         Path clone = folder.resolve("clone");
-        Path project = Files.createDirectory(folder.resolve("project"));
         Command.of("git", "clone", "--quiet", Toolchain.ROOT, clone).runToInstall();
+
+        installAndRun(toolchain, toolchain.readme().blocks().get(0).code(), clone);
+    }
+
+    @Tag("soak")
+    @Test
+    void pythonInstallsFromAGitUrl() throws IOException {
+        String install = "pip install \"git+file://$TAFFRAIL#subdirectory=clients/python\"";
+
+        installAndRun(Toolchain.PYTHON, install, Toolchain.ROOT);
+    }
+
+    /** Installs in an empty folder, with the newest libraries that fit, and runs the examples. */
+    private void installAndRun(Toolchain toolchain, String install, Path source)
+            throws IOException {
+        Path project = Files.createDirectory(folder.resolve("project"));
         String first =
                 switch (toolchain) {
                     case PYTHON -> "python3 -m venv .venv; . .venv/bin/activate";
@@ -52,10 +66,9 @@ class PackagesIT {
                     case NODE -> "npm init --yes";
                 };
         Toolchain.shell(project, first).runToInstall();
-        String install = toolchain.readme().blocks().get(0).code();
 
         Toolchain.shell(project, "PATH=$PWD/.venv/bin:$PATH\n" + install)
-                .with("TAFFRAIL", clone.toString())
+                .with("TAFFRAIL", source.toString())
                 .run()
                 .requireDone();
 
