@@ -3,6 +3,7 @@
 package taffrail
 
 import (
+	"bytes"
 	"cmp"
 
 	"google.golang.org/grpc/encoding"
@@ -24,7 +25,12 @@ func newConsumeCodec() consumeCodec { return consumeCodec{encoding.GetCodecV2(gr
 
 func (consumeCodec) Unmarshal(data mem.BufferSlice, message any) error {
 	response := message.(*pb.ConsumeResponse)
-	return unmarshalAround(data.Materialize(), response, func(encoded []byte) error {
+	parts := make([][]byte, len(data))
+	for i, part := range data {
+		parts[i] = part.ReadOnlyData()
+	}
+	// Unlike Materialize, Join does not clear the memory before it fills it.
+	return unmarshalAround(bytes.Join(parts, nil), response, func(encoded []byte) error {
 		batch := &pb.RecordBatch{}
 		response.Batches = append(response.Batches, batch)
 		return unmarshalAround(encoded, batch, func(records []byte) error {

@@ -27,6 +27,8 @@ import (
 
 const (
 	maxMessageBytes = 256 << 20
+	socketBytes     = 256 << 10 // for one system call; gRPC's default is 32 KiB
+	windowBytes     = 16 << 20  // above what a consumer reads ahead, so that only the broker paces it
 	attemptTimeout  = 10 * time.Second
 	clusterIDHeader = "taffrail-cluster-id"
 )
@@ -139,6 +141,10 @@ func (c *connection) open(index int32) (*grpc.ClientConn, error) {
 		grpc.WithUserAgent("taffrail-go"),
 		grpc.WithNoProxy(),
 		grpc.WithDisableRetry(),
+		grpc.WithReadBufferSize(socketBytes),
+		grpc.WithWriteBufferSize(socketBytes),
+		grpc.WithStaticStreamWindowSize(windowBytes),
+		grpc.WithStaticConnWindowSize(windowBytes),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessageBytes)),
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 3 * time.Second}),
 	)...)
