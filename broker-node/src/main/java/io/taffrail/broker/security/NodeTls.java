@@ -2,7 +2,6 @@
 package io.taffrail.broker.security;
 
 import com.google.common.base.Throwables;
-import com.google.common.collect.Comparators;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.api.transport.TlsIdentity;
@@ -10,8 +9,10 @@ import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.X509TrustManager;
@@ -104,11 +105,13 @@ record NodeTls(
         }
     }
 
-    /** Returns the time at which the first of the two certificates expires. */
+    /** Returns the time at which the first certificate of the two chains expires. */
     Instant expiry() {
-        return Comparators.min(
-                own.chain()[0].getNotAfter().toInstant(),
-                shown.chain()[0].getNotAfter().toInstant());
+        return Stream.of(own.chain(), shown.chain())
+                .flatMap(Stream::of)
+                .map(certificate -> certificate.getNotAfter().toInstant())
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
     }
 
     Optional<String> keyWarning() {

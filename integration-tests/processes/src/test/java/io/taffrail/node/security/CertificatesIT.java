@@ -40,6 +40,7 @@ class CertificatesIT {
     @TempDir private static Path folder;
     private static Issued authority;
     private static Issued outside;
+    private static Instant firstExpiry;
     private static Credentials administrator;
     private static HostPort raft;
     private static NodeProcess node;
@@ -49,12 +50,10 @@ class CertificatesIT {
         authority = Issued.named("ca").authority().selfSigned();
         outside = Issued.named("public").authority().selfSigned();
         Path own = Issued.named("node").hosts(HOST).by(authority).write(folder.resolve("node.pem"));
-        Path api =
-                Issued.named("api")
-                        .hosts(HOST)
-                        .onlyForServers()
-                        .by(outside)
-                        .write(folder.resolve("api.pem"));
+        firstExpiry = Instant.now().plusSeconds(3_600);
+        Issued middle = Issued.named("middle").authority().until(firstExpiry).by(outside);
+        Issued shown = Issued.named("api").hosts(HOST).onlyForServers().by(middle);
+        Path api = shown.writeWithChain(folder.resolve("api.pem"), shown, middle);
         Path admin = Issued.named("admin").by(authority).write(folder.resolve("admin.pem"));
         administrator =
                 Credentials.NONE
@@ -99,6 +98,12 @@ class CertificatesIT {
     @Test
     void nodeUsesTheTlsOfTheJdk() throws IOException {
         assertThat(node.log()).contains("TLS is on, with the JDK");
+    }
+
+    @Test
+    void theMetricHasTheExpiryOfAnIntermediateCa() throws IOException {
+        assertThat(node.metric("taffrail_tls_certificate_expiry_seconds"))
+                .isEqualTo((double) firstExpiry.getEpochSecond());
     }
 
     /** The broker registers through the API port, so it has seen the node's certificate there. */
