@@ -20,6 +20,7 @@ import io.taffrail.broker.coordinator.GroupFigures;
 import io.taffrail.broker.coordinator.GroupService;
 import io.taffrail.broker.fetch.FetchEnvironment;
 import io.taffrail.broker.fetch.FetchMethods;
+import io.taffrail.broker.lifecycle.PeerMethods;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ControllerClient;
 import io.taffrail.broker.produce.ProduceMethods;
@@ -83,6 +84,8 @@ final class BrokerServices implements AutoCloseable {
         definitions.add(admin(progress, disk).service());
         definitions.add(feeds().service());
         definitions.add(progress.service());
+        definitions.add(
+                new PeerMethods(setting.brokerId(), links.cluster(), links.peers()).service());
     }
 
     private GroupService groups() {

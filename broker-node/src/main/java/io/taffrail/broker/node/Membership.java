@@ -6,6 +6,7 @@ import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.Role;
 import io.taffrail.broker.lifecycle.BrokerIdentity;
 import io.taffrail.broker.lifecycle.BrokerSession;
+import io.taffrail.broker.lifecycle.PeerReach;
 import io.taffrail.broker.metadata.MetadataFollower;
 import io.taffrail.broker.replication.Replicas;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -78,6 +79,7 @@ final class Membership {
                         session,
                         held.faults(),
                         held.replicas().counts(),
+                        new PeerReach(setting.brokerId(), links.cluster(), links.peers()),
                         this::lacksController,
                         this::diskProblem);
         disk =

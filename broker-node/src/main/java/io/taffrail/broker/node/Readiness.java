@@ -3,6 +3,7 @@ package io.taffrail.broker.node;
 
 import io.taffrail.broker.lifecycle.BrokerSession;
 import io.taffrail.broker.lifecycle.FaultReporter;
+import io.taffrail.broker.lifecycle.PeerReach;
 import io.taffrail.broker.metadata.ClusterState;
 import io.taffrail.broker.replication.ReplicaCounts;
 import java.util.List;
@@ -12,15 +13,16 @@ import java.util.function.Supplier;
 
 /**
  * Readiness of a broker. It is ready when the controllers count it as alive, its disk works, its
- * logs are open, and all its replicas have been in sync once since the start. Because of the last
- * condition, a rolling restart can continue with the next broker as soon as this one is ready.
- * Thread-safe.
+ * logs are open, and, once since the start, the other brokers have reached it and all its replicas
+ * have been in sync. Because of the last two conditions, a rolling restart can continue with the
+ * next broker as soon as this one is ready. Thread-safe.
  */
 final class Readiness {
     private final ClusterState cluster;
     private final BrokerSession session;
     private final FaultReporter faults;
     private final ReplicaCounts replicas;
+    private final PeerReach reach;
     private final BooleanSupplier lacksController;
     private final Supplier<Optional<String>> diskProblem;
     private volatile boolean inEffect; // the first image since the registration is applied
@@ -37,12 +39,14 @@ final class Readiness {
             BrokerSession session,
             FaultReporter faults,
             ReplicaCounts replicas,
+            PeerReach reach,
             BooleanSupplier lacksController,
             Supplier<Optional<String>> diskProblem) {
         this.cluster = cluster;
         this.session = session;
         this.faults = faults;
         this.replicas = replicas;
+        this.reach = reach;
         this.lacksController = lacksController;
         this.diskProblem = diskProblem;
     }
@@ -98,9 +102,11 @@ final class Readiness {
         if (cluster.image().version().index() < session.unfencedIndex()) {
             return Optional.of("waiting for metadata about the partitions that this broker leads");
         }
+        Optional<String> unreached = reach.check(); // goes on while the replicas catch up
         return (wasInSync
                         ? Optional.<String>empty()
                         : replicas.openingFailure().or(this::notInSync))
+                .or(() -> unreached)
                 .or(this::missingVote);
     }
 

@@ -18,6 +18,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
 import io.taffrail.api.internal.v1.MetadataServiceGrpc;
+import io.taffrail.api.internal.v1.PeerServiceGrpc;
 import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
@@ -178,6 +179,7 @@ final class MethodTable {
                         ControllerServiceGrpc.getServiceDescriptor(),
                         CoordinatorServiceGrpc.getServiceDescriptor(),
                         MetadataServiceGrpc.getServiceDescriptor(),
+                        PeerServiceGrpc.getServiceDescriptor(),
                         ProgressServiceGrpc.getServiceDescriptor(),
                         QuorumServiceGrpc.getServiceDescriptor(),
                         ReplicaServiceGrpc.getServiceDescriptor())
