@@ -2,6 +2,7 @@
 package io.taffrail.client.connection;
 
 import io.grpc.ClientInterceptor;
+import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.netty.channel.ChannelOption;
 import io.taffrail.api.transport.Reconnection;
@@ -10,9 +11,12 @@ import io.taffrail.client.ClientSettings;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -32,6 +36,9 @@ public final class BrokerChannels implements AutoCloseable {
      */
     private static final int CONNECT_TIMEOUT_MS = 3_000;
 
+    /** Time that records wait for a connection while another broker could forward them. */
+    private static final Duration PATIENCE = Duration.ofMillis(500);
+
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration FIRST_OUTAGE = Duration.ofMillis(500);
     private static final Duration LONGEST_OUTAGE = Duration.ofSeconds(30);
@@ -43,18 +50,23 @@ public final class BrokerChannels implements AutoCloseable {
 
     private final ClientSettings settings;
     private final Clock clock;
+    private final ScheduledExecutorService timer;
+    private final LateConnections late;
     private final ClusterPin pin;
     private final Optional<CredentialFiles> credentials;
     private final Optional<TokenExpiry> expiry;
     private final Map<Key, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<HostPort, Outage> outages = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> heardNanos = new ConcurrentHashMap<>();
+    private final Set<Key> timed = ConcurrentHashMap.newKeySet(); // PATIENCE runs for them
     private final FetchLanes lanes = new FetchLanes();
     private volatile boolean closed;
 
-    public BrokerChannels(ClientSettings settings, Clock clock) {
+    public BrokerChannels(ClientSettings settings, Clock clock, ScheduledExecutorService timer) {
         this.settings = settings;
         this.clock = clock;
+        this.timer = timer;
+        this.late = new LateConnections(clock);
         this.credentials = CredentialFiles.load(settings.credentials());
         this.pin = new ClusterPin(settings.clusterId());
         this.expiry =
@@ -69,13 +81,46 @@ public final class BrokerChannels implements AutoCloseable {
      * @throws IllegalStateException if the client is closed
      */
     public ManagedChannel channel(HostPort address, Traffic traffic) {
-        ManagedChannel channel =
-                channels.computeIfAbsent(new Key(address, traffic), key -> open(address));
+        Key key = new Key(address, traffic);
+        ManagedChannel channel = channels.computeIfAbsent(key, absent -> open(address));
         if (closed) {
             channel.shutdownNow();
             throw new IllegalStateException("the client is closed");
         }
+        // Other calls keep waiting, because a change is not repeated after a broken connection.
+        if (traffic != Traffic.CONTROL && !isConnected(channel) && timed.add(key)) {
+            var unused =
+                    timer.schedule(
+                            () -> giveUpIfLate(key), PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+        }
         return Reconnection.prepare(channel);
+    }
+
+    private static boolean isConnected(ManagedChannel channel) {
+        return channel.getState(false) == ConnectivityState.READY;
+    }
+
+    /** Fails the calls that still wait for a connection, if only other brokers are connected. */
+    private void giveUpIfLate(Key key) {
+        timed.remove(key);
+        ManagedChannel waiting = channels.get(key);
+        List<HostPort> connected =
+                channels.entrySet().stream()
+                        .filter(each -> isConnected(each.getValue()))
+                        .map(each -> each.getKey().address())
+                        .toList();
+        if (waiting.getState(false) != ConnectivityState.CONNECTING
+                || connected.isEmpty()
+                || connected.contains(key.address())) {
+            return;
+        }
+        ManagedChannel next = open(key.address());
+        channels.put(key, next);
+        late.add(key.address(), next);
+        waiting.shutdownNow();
+        if (closed) {
+            next.shutdownNow();
+        }
     }
 
     private ManagedChannel open(HostPort address) {
@@ -136,10 +181,15 @@ public final class BrokerChannels implements AutoCloseable {
                 });
     }
 
-    /** Returns whether a broker failed recently and should be avoided. */
+    /** Returns whether a broker is avoided until a connection in the background has opened. */
+    boolean isLate(HostPort address) {
+        return late.isLate(address);
+    }
+
+    /** Returns whether a broker failed recently or is late, and should be avoided. */
     public boolean isOut(HostPort address) {
         Outage outage = outages.get(address);
-        return outage != null && clock.nanoTime() - outage.untilNanos() < 0;
+        return isLate(address) || (outage != null && clock.nanoTime() - outage.untilNanos() < 0);
     }
 
     @Override

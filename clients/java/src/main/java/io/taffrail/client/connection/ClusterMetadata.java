@@ -169,15 +169,26 @@ public final class ClusterMetadata {
         MetadataSnapshot now = snapshot.get();
         TopicInfo topic = now.topics().get(partition.topic());
         if (topic == null || partition.partition() >= topic.partitionCount()) {
-            return new Route(doors.choose(), Optional.empty(), OptionalInt.empty());
+            return new Route(doors.choose(), Optional.empty(), OptionalInt.empty(), false);
         }
         TopicInfo.Leader leader = topic.leaders().get(partition.partition());
         HostPort address =
                 leader.id().isPresent() ? now.brokers().get(leader.id().getAsInt()) : null;
-        if (address == null || channels.isOut(address)) {
+        boolean isDetour = address != null && channels.isLate(address);
+        if (address == null || isDetour || channels.isOut(address)) {
             address = doors.choose();
         }
-        return new Route(address, Optional.of(topic.topicId()), OptionalInt.of(leader.epoch()));
+        return new Route(
+                address, Optional.of(topic.topicId()), OptionalInt.of(leader.epoch()), isDetour);
+    }
+
+    /** Returns whether a partition that took a detour can now go to its leader. */
+    public boolean isDetourOver(PartitionRef partition) {
+        return leader(partition)
+                .filter(leader -> leader.id().isPresent())
+                .map(leader -> snapshot.get().brokers().get(leader.id().getAsInt()))
+                .filter(address -> !channels.isOut(address))
+                .isPresent();
     }
 
     /**

@@ -38,7 +38,7 @@ public final class Connection implements AutoCloseable {
                         new SynchronousQueue<>(),
                         Connection::answerThread,
                         new ThreadPoolExecutor.DiscardPolicy()); // close() fails unanswered futures
-        this.channels = new BrokerChannels(settings, clock);
+        this.channels = new BrokerChannels(settings, clock, timer);
         this.reachability = new Reachability(settings, channels, clock);
         this.metadata =
                 new ClusterMetadata(channels, timer, reachability, pending, settings.bootstrap());

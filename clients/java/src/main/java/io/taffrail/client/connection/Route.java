@@ -11,5 +11,7 @@ import java.util.OptionalInt;
  * @param address address of the leader or of a forwarding broker
  * @param topicId topic id, if known
  * @param leaderEpoch newest known leader epoch
+ * @param isDetour whether the leader is avoided only until a late connection to it has opened
  */
-public record Route(HostPort address, Optional<String> topicId, OptionalInt leaderEpoch) {}
+public record Route(
+        HostPort address, Optional<String> topicId, OptionalInt leaderEpoch, boolean isDetour) {}

@@ -124,7 +124,7 @@ final class FetchSession implements FetchStream.Listener {
         }
     }
 
-    /** Ends slots and streams whose broker no longer answers. Called once a second. */
+    /** Ends detours, and slots and streams whose broker no longer answers. Called once a second. */
     private synchronized void tick() {
         if (closed) {
             return;
@@ -139,6 +139,10 @@ final class FetchSession implements FetchStream.Listener {
                         silent,
                         Failure.local(
                                 "the broker did not open the partition in time", silent.address()));
+            } else if (reader.isOnDetour()
+                    && connection.metadata().isDetourOver(reader.partition())) {
+                reader.leaveSlot();
+                open(reader);
             }
         }
         List.copyOf(streams.values()).forEach(stream -> stream.breakOffIfSilent(now));
@@ -288,8 +292,7 @@ final class FetchSession implements FetchStream.Listener {
                             route.address(), connection.channels(), lane, this, this::soon, this);
             streams.put(route.address(), stream);
         }
-        reader.useSlot(
-                stream.open(reader, open.build()), window, route.leaderEpoch(), System.nanoTime());
+        reader.useSlot(stream.open(reader, open.build()), window, route, System.nanoTime());
     }
 
     private void soon(Runnable task) {

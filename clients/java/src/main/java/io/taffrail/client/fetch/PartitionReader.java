@@ -10,6 +10,7 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Backoff;
+import io.taffrail.client.connection.Route;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -48,6 +49,7 @@ final class PartitionReader {
     private FetchStream.Slot slot; // null if there is none
     private boolean opening;
     private boolean opened;
+    private boolean onDetour;
     private long slotSinceNanos;
     private int triedEpoch = -1; // newest epoch with which a slot was opened
     private boolean paused;
@@ -168,13 +170,14 @@ final class PartitionReader {
     /**
      * Uses a slot that was just opened.
      *
-     * @param epoch newest leader epoch that the request named
+     * @param route broker and leader epoch that the request named
      */
-    void useSlot(FetchStream.Slot begun, long window, OptionalInt epoch, long nowNanos) {
+    void useSlot(FetchStream.Slot begun, long window, Route route, long nowNanos) {
         slot = begun;
         opened = false;
         slotSinceNanos = nowNanos;
-        epoch.ifPresent(known -> triedEpoch = Math.max(triedEpoch, known));
+        onDetour = route.isDetour();
+        route.leaderEpoch().ifPresent(known -> triedEpoch = Math.max(triedEpoch, known));
         windowBytes = window;
         owedBytes = 0;
         opening = false;
@@ -183,6 +186,11 @@ final class PartitionReader {
     /** Returns the present slot, or empty if there is none. */
     Optional<FetchStream.Slot> slot() {
         return Optional.ofNullable(slot);
+    }
+
+    /** Returns whether the slot is open at a broker that stands in for a late connection. */
+    boolean isOnDetour() {
+        return slot != null && opened && onDetour;
     }
 
     /** Returns the newest leader epoch with which a slot was opened. */

@@ -55,6 +55,7 @@ final class PartitionWriter implements Departures.Partition {
 
     private ProduceStream.Slot slot; // null if there is none
     private volatile boolean opened; // read by callers of send
+    private boolean onDetour;
     private boolean backingOff;
     private int pauses;
     private int triedEpoch = -1; // newest epoch with which a slot was opened
@@ -136,6 +137,7 @@ final class PartitionWriter implements Departures.Partition {
         route.leaderEpoch().ifPresent(open::setLeaderEpoch);
         route.leaderEpoch().ifPresent(epoch -> triedEpoch = epoch);
         opened = false;
+        onDetour = route.isDetour();
         slotSinceNanos = now;
         slot = context.streams().open(route.address(), this, open.build());
     }
@@ -155,7 +157,20 @@ final class PartitionWriter implements Departures.Partition {
         if (slot != null && (!opened || hasUnanswered())) {
             onSilence(now - pipeline.oldestSentNanos().orElse(slotSinceNanos));
         }
+        if (opened && onDetour) {
+            endDetour();
+        }
         pump();
+    }
+
+    /** Leaves the forwarding broker once the leader is connected, if that repeats no record. */
+    private void endDetour() {
+        if (context.connection().metadata().isDetourOver(partition)
+                && (context.settings().idempotent() || !hasUnanswered())) {
+            ProduceStream.Slot former = slot;
+            leaveSlot(true);
+            former.letGo();
+        }
     }
 
     /** Reacts to a broker that has not answered the last request for the given time. */

@@ -14,15 +14,24 @@ import io.taffrail.testsupport.FreePorts;
 import io.taffrail.testsupport.SilentPort;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class BrokerChannelsTest {
+    private final ClientTimer timer = new ClientTimer();
+
+    @AfterEach
+    void stop() {
+        timer.shutdownNow();
+    }
+
     @Test
     void aWaitingCallReachesABrokerThatIsBack() throws Exception {
         HostPort address = FreePorts.next();
         try (SilentPort old = new SilentPort(address);
                 BrokerChannels channels =
-                        new BrokerChannels(ClientSettings.of(address.toString()), Clock.SYSTEM)) {
+                        new BrokerChannels(
+                                ClientSettings.of(address.toString()), Clock.SYSTEM, timer)) {
             var answer =
                     AdminServiceGrpc.newFutureStub(channels.channel(address, Traffic.CONTROL))
                             .listTopics(ListTopicsRequest.getDefaultInstance());

@@ -21,7 +21,8 @@ import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.NewTopic;
-import io.taffrail.client.connection.BrokerChannels;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
@@ -170,9 +171,9 @@ public final class SecuredNode implements AutoCloseable {
 
     /** Returns a new channel for stubs, which is closed with the node. */
     public ManagedChannel channel(Credentials credentials) {
-        BrokerChannels channels = new BrokerChannels(settings(credentials), Clock.SYSTEM);
-        closing.push(channels::close);
-        return channels.channel(process.api(), io.taffrail.client.connection.Traffic.CONTROL);
+        Connection connection = new Connection(settings(credentials), Clock.SYSTEM);
+        closing.push(connection::close);
+        return connection.channels().channel(process.api(), Traffic.CONTROL);
     }
 
     private ClientSettings settings(Credentials credentials) {
