@@ -365,8 +365,8 @@ public final class ControllerNode implements AutoCloseable {
         return running.get().upkeep().caughtUp()
                 ? List.of()
                 : List.of(
-                        "the controllers have no leader yet, or this controller is still reading"
-                                + " their log");
+                        "no active controller has reached this controller yet, or it is still"
+                                + " reading their log");
     }
 
     /**

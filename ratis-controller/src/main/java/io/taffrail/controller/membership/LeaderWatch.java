@@ -38,9 +38,10 @@ public final class LeaderWatch {
         }
         return Optional.of(
                 missing
-                        ? "the controllers have no leader: until a majority of them is in contact again,"
+                        ? "this controller knows no leader: the active controller has not reached it, or"
+                                + " there is none. 'taffrail cluster quorum' shows which. Without one,"
                                 + " topics cannot be changed and partitions get no new leaders"
-                        : "the controllers have a leader again");
+                        : "this controller knows a leader again");
     }
 
     /** Returns whether no leader has been known for longer than an election takes. */
