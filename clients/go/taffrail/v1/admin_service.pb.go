@@ -2587,18 +2587,19 @@ func (*DescribeQuorumRequest) Descriptor() ([]byte, []int) {
 }
 
 type DescribeQuorumResponse struct {
-	state             protoimpl.MessageState `protogen:"open.v1"`
-	Term              int64                  `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
-	LeaderId          int32                  `protobuf:"varint,2,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
-	LastLogIndex      int64                  `protobuf:"varint,3,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
-	CommitIndex       int64                  `protobuf:"varint,4,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
-	AppliedIndex      int64                  `protobuf:"varint,5,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
-	SnapshotIndex     *int64                 `protobuf:"varint,6,opt,name=snapshot_index,json=snapshotIndex,proto3,oneof" json:"snapshot_index,omitempty"`
-	Peers             []*QuorumPeer          `protobuf:"bytes,7,rep,name=peers,proto3" json:"peers,omitempty"`
-	SharedNodeIds     []*SharedNodeId        `protobuf:"bytes,8,rep,name=shared_node_ids,json=sharedNodeIds,proto3" json:"shared_node_ids,omitempty"`
-	SlowDiskBrokerIds []int32                `protobuf:"varint,9,rep,packed,name=slow_disk_broker_ids,json=slowDiskBrokerIds,proto3" json:"slow_disk_broker_ids,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Term                 int64                  `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
+	LeaderId             int32                  `protobuf:"varint,2,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
+	LastLogIndex         int64                  `protobuf:"varint,3,opt,name=last_log_index,json=lastLogIndex,proto3" json:"last_log_index,omitempty"`
+	CommitIndex          int64                  `protobuf:"varint,4,opt,name=commit_index,json=commitIndex,proto3" json:"commit_index,omitempty"`
+	AppliedIndex         int64                  `protobuf:"varint,5,opt,name=applied_index,json=appliedIndex,proto3" json:"applied_index,omitempty"`
+	SnapshotIndex        *int64                 `protobuf:"varint,6,opt,name=snapshot_index,json=snapshotIndex,proto3,oneof" json:"snapshot_index,omitempty"`
+	Peers                []*QuorumPeer          `protobuf:"bytes,7,rep,name=peers,proto3" json:"peers,omitempty"`
+	SharedNodeIds        []*SharedNodeId        `protobuf:"bytes,8,rep,name=shared_node_ids,json=sharedNodeIds,proto3" json:"shared_node_ids,omitempty"`
+	SlowDiskBrokerIds    []int32                `protobuf:"varint,9,rep,packed,name=slow_disk_broker_ids,json=slowDiskBrokerIds,proto3" json:"slow_disk_broker_ids,omitempty"`
+	MissingDiskBrokerIds []int32                `protobuf:"varint,10,rep,packed,name=missing_disk_broker_ids,json=missingDiskBrokerIds,proto3" json:"missing_disk_broker_ids,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *DescribeQuorumResponse) Reset() {
@@ -2690,6 +2691,13 @@ func (x *DescribeQuorumResponse) GetSharedNodeIds() []*SharedNodeId {
 func (x *DescribeQuorumResponse) GetSlowDiskBrokerIds() []int32 {
 	if x != nil {
 		return x.SlowDiskBrokerIds
+	}
+	return nil
+}
+
+func (x *DescribeQuorumResponse) GetMissingDiskBrokerIds() []int32 {
+	if x != nil {
+		return x.MissingDiskBrokerIds
 	}
 	return nil
 }
@@ -5900,7 +5908,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x1breassigning_partition_count\x18\x06 \x01(\x05R\x19reassigningPartitionCount\x120\n" +
 	"\x14faulty_replica_count\x18\a \x01(\x05R\x12faultyReplicaCount\x12@\n" +
 	"\x1ccontradicted_partition_count\x18\b \x01(\x05R\x1acontradictedPartitionCount\"\x17\n" +
-	"\x15DescribeQuorumRequest\"\x99\x03\n" +
+	"\x15DescribeQuorumRequest\"\xd0\x03\n" +
 	"\x16DescribeQuorumResponse\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x03R\x04term\x12\x1b\n" +
 	"\tleader_id\x18\x02 \x01(\x05R\bleaderId\x12$\n" +
@@ -5910,7 +5918,9 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x0esnapshot_index\x18\x06 \x01(\x03H\x00R\rsnapshotIndex\x88\x01\x01\x12-\n" +
 	"\x05peers\x18\a \x03(\v2\x17.taffrail.v1.QuorumPeerR\x05peers\x12A\n" +
 	"\x0fshared_node_ids\x18\b \x03(\v2\x19.taffrail.v1.SharedNodeIdR\rsharedNodeIds\x12/\n" +
-	"\x14slow_disk_broker_ids\x18\t \x03(\x05R\x11slowDiskBrokerIdsB\x11\n" +
+	"\x14slow_disk_broker_ids\x18\t \x03(\x05R\x11slowDiskBrokerIds\x125\n" +
+	"\x17missing_disk_broker_ids\x18\n" +
+	" \x03(\x05R\x14missingDiskBrokerIdsB\x11\n" +
 	"\x0f_snapshot_index\"\xb4\x01\n" +
 	"\fSharedNodeId\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x1f\n" +

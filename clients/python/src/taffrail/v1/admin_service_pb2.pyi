@@ -507,7 +507,7 @@ class DescribeQuorumRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class DescribeQuorumResponse(_message.Message):
-    __slots__ = ("term", "leader_id", "last_log_index", "commit_index", "applied_index", "snapshot_index", "peers", "shared_node_ids", "slow_disk_broker_ids")
+    __slots__ = ("term", "leader_id", "last_log_index", "commit_index", "applied_index", "snapshot_index", "peers", "shared_node_ids", "slow_disk_broker_ids", "missing_disk_broker_ids")
     TERM_FIELD_NUMBER: _ClassVar[int]
     LEADER_ID_FIELD_NUMBER: _ClassVar[int]
     LAST_LOG_INDEX_FIELD_NUMBER: _ClassVar[int]
@@ -517,6 +517,7 @@ class DescribeQuorumResponse(_message.Message):
     PEERS_FIELD_NUMBER: _ClassVar[int]
     SHARED_NODE_IDS_FIELD_NUMBER: _ClassVar[int]
     SLOW_DISK_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
+    MISSING_DISK_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
     term: int
     leader_id: int
     last_log_index: int
@@ -526,7 +527,8 @@ class DescribeQuorumResponse(_message.Message):
     peers: _containers.RepeatedCompositeFieldContainer[QuorumPeer]
     shared_node_ids: _containers.RepeatedCompositeFieldContainer[SharedNodeId]
     slow_disk_broker_ids: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, term: _Optional[int] = ..., leader_id: _Optional[int] = ..., last_log_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., peers: _Optional[_Iterable[_Union[QuorumPeer, _Mapping]]] = ..., shared_node_ids: _Optional[_Iterable[_Union[SharedNodeId, _Mapping]]] = ..., slow_disk_broker_ids: _Optional[_Iterable[int]] = ...) -> None: ...
+    missing_disk_broker_ids: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, term: _Optional[int] = ..., leader_id: _Optional[int] = ..., last_log_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., peers: _Optional[_Iterable[_Union[QuorumPeer, _Mapping]]] = ..., shared_node_ids: _Optional[_Iterable[_Union[SharedNodeId, _Mapping]]] = ..., slow_disk_broker_ids: _Optional[_Iterable[int]] = ..., missing_disk_broker_ids: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class SharedNodeId(_message.Message):
     __slots__ = ("node_id", "api_address", "other_api_address", "since_noticed")

@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /** Problems of a cluster as sentences, the most serious first. */
 public final class Ailments {
-    private static final Duration SILENCE = Duration.ofSeconds(10);
+    static final Duration SILENCE = Duration.ofSeconds(10);
     private static final String SLOW_DISK =
             "its last report says that a write or an fsync hangs. A running broker continues by"
                     + " itself when its disk answers";
@@ -42,7 +42,11 @@ public final class Ailments {
         }
         ailments.addPartitions(cluster.health());
         List<Integer> slow = quorum.map(QuorumDescription::slowDiskBrokerIds).orElse(List.of());
-        cluster.brokers()
+        List<Integer> diskless =
+                quorum.map(QuorumDescription::missingDiskBrokerIds).orElse(List.of());
+        diskless.forEach(ailments::addMissingDisk);
+        cluster.brokers().stream()
+                .filter(broker -> !diskless.contains(broker.brokerId()))
                 .forEach(broker -> ailments.addBroker(broker, slow.contains(broker.brokerId())));
         quorum.ifPresent(ailments::addSharedNodeIds);
         ailments.addControllers(cluster.controllerIds(), quorum);
@@ -81,6 +85,13 @@ public final class Ailments {
         if (count > 0) {
             found.add(String.format("%d %s %s", count, count == 1 ? of : of + "s", what));
         }
+    }
+
+    private void addMissingDisk(int brokerId) {
+        found.add(
+                ("broker %1$d has started without the disk that has its replicas: mount that disk. If it"
+                                + " is lost for good, run 'taffrail cluster replace-disk %1$d'")
+                        .formatted(brokerId));
     }
 
     private void addBroker(BrokerSummary broker, boolean slowDisk) {

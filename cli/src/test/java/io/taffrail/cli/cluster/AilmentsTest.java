@@ -72,7 +72,16 @@ class AilmentsTest {
     void aDiskThatHangsOnAnotherBrokerIsNamed() {
         QuorumDescription quorum =
                 new QuorumDescription(
-                        1, 0, 1, 1, 1, OptionalLong.empty(), List.of(), List.of(), List.of(4));
+                        1,
+                        0,
+                        1,
+                        1,
+                        1,
+                        OptionalLong.empty(),
+                        List.of(),
+                        List.of(),
+                        List.of(4),
+                        List.of());
         assertThat(
                         ailments(
                                 OptionalInt.of(0),
@@ -83,6 +92,32 @@ class AilmentsTest {
                 .singleElement()
                 .asString()
                 .contains("broker 4 is fenced", "an fsync hangs");
+    }
+
+    @Test
+    void aBrokerWithoutItsDiskIsNamedWithTheRemedy() {
+        QuorumDescription quorum =
+                new QuorumDescription(
+                        1,
+                        0,
+                        1,
+                        1,
+                        1,
+                        OptionalLong.empty(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(4));
+        assertThat(
+                        ailments(
+                                OptionalInt.of(0),
+                                List.of(0),
+                                Optional.of(quorum),
+                                WELL,
+                                broker(State.FENCED, false)))
+                .singleElement()
+                .asString()
+                .contains("mount that disk", "cluster replace-disk 4");
     }
 
     @Test

@@ -182,16 +182,15 @@ final class RegisterDecision {
                     if (claim(replica.directoryId()).isEmpty() && !isLost(replica)) {
                         missing.add(
                                 String.format(
-                                        "broker %d has replicas in directory %s, such as %s-%d, but"
-                                                + " has started without it: stop the node and mount"
-                                                + " that disk. If the disk is lost for good, run"
-                                                + " 'taffrail cluster replace-disk %d', and the"
-                                                + " node will continue with its present disk",
+                                        // The example comes last, because long messages are
+                                        // shortened.
+                                        "broker %1$d has started without its directory %2$s: stop the node and"
+                                                + " mount that disk. If it is lost for good, run 'taffrail cluster"
+                                                + " replace-disk %1$d'. It has replicas such as %3$s-%4$d",
                                         command.brokerId(),
                                         replica.directoryId(),
                                         topic.name(),
-                                        partition.partition(),
-                                        command.brokerId()));
+                                        partition.partition()));
                     }
                 });
         return missing.stream().findFirst();

@@ -215,6 +215,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
                     return CompletableFuture.completedFuture(
                             quorum.describe().toBuilder()
                                     .addAllSharedNodeIds(sessions.sharedNodeIds())
+                                    .addAllMissingDiskBrokerIds(sessions.missingDiskBrokerIds())
                                     .build());
                 },
                 described -> DescribeControllersResponse.newBuilder().setQuorum(described).build());

@@ -64,6 +64,7 @@ final class SessionDuties {
     private final Set<Integer> fencing = new HashSet<>();
     private final List<Integer> awaitingLog = new ArrayList<>(); // a broker id for each request
     private final SharedNodeIds sharedNodeIds = new SharedNodeIds();
+    private final MissingDisks missingDisks = new MissingDisks();
 
     SessionDuties(
             Supplier<String> clusterId,
@@ -299,6 +300,7 @@ final class SessionDuties {
     private void requireDisk(Command.RegisterBroker command) {
         Optional<LogFailure> missing = proposer.state().missingDisk(command);
         if (missing.isPresent()) {
+            missingDisks.refused(command.brokerId(), clock.nanoTime());
             throw StatusTranslator.toException(missing.get());
         }
     }
@@ -323,9 +325,15 @@ final class SessionDuties {
         return sharedNodeIds.list(clock.nanoTime());
     }
 
+    /** Returns the brokers that wait without their old disk. Thread-safe. */
+    List<Integer> missingDiskBrokerIds() {
+        return missingDisks.list(clock.nanoTime());
+    }
+
     private void registered(SessionStream stream, Applied applied) {
         if (applied.decision().reply() instanceof Reply.Registered registered) {
             stream.registered(registered.brokerEpoch());
+            missingDisks.accepted(stream.brokerId());
             sessions.opened(stream.brokerId(), registered.brokerEpoch(), clock.nanoTime());
             SessionStream before = streams.put(stream.brokerId(), stream);
             if (before != null) {

@@ -67,8 +67,10 @@ class SessionDutiesTest {
         // The broker is refused before its stream is used.
         assertThatThrownBy(() -> duties.register(null, registration(NEW)))
                 .hasMessageStartingWith("NOT_FOUND")
-                .hasMessageContaining("cluster replace-disk 1");
+                .hasMessageContaining("cluster replace-disk 1")
+                .hasMessageEndingWith("such as t-0");
 
+        assertThat(duties.missingDiskBrokerIds()).containsExactly(1);
         assertThat(log.proposed).hasSize(before);
     }
 

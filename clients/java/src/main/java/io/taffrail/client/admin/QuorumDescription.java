@@ -12,6 +12,7 @@ import java.util.OptionalLong;
  * @param peers all members including the leader, ordered by node id
  * @param sharedNodeIds node ids that were recently used by two running nodes
  * @param slowDiskBrokerIds brokers that have reported that a write or an fsync hangs
+ * @param missingDiskBrokerIds brokers that run without the disk that has their replicas
  */
 public record QuorumDescription(
         long term,
@@ -22,14 +23,16 @@ public record QuorumDescription(
         OptionalLong snapshotIndex,
         List<QuorumPeer> peers,
         List<SharedNodeId> sharedNodeIds,
-        List<Integer> slowDiskBrokerIds) {
+        List<Integer> slowDiskBrokerIds,
+        List<Integer> missingDiskBrokerIds) {
     public QuorumDescription {
         peers = List.copyOf(peers);
         sharedNodeIds = List.copyOf(sharedNodeIds);
         slowDiskBrokerIds = List.copyOf(slowDiskBrokerIds);
+        missingDiskBrokerIds = List.copyOf(missingDiskBrokerIds);
     }
 
-    /** Creates a description of controllers that know of no slow disk. */
+    /** Creates a description of controllers that know of no problem with a disk. */
     public QuorumDescription(
             long term,
             int leaderId,
@@ -48,6 +51,7 @@ public record QuorumDescription(
                 snapshotIndex,
                 peers,
                 sharedNodeIds,
+                List.of(),
                 List.of());
     }
 

@@ -141,7 +141,8 @@ final class ClusterValues {
                         : OptionalLong.empty(),
                 quorum.getPeersList().stream().map(ClusterValues::peer).toList(),
                 quorum.getSharedNodeIdsList().stream().map(ClusterValues::shared).toList(),
-                quorum.getSlowDiskBrokerIdsList());
+                quorum.getSlowDiskBrokerIdsList(),
+                quorum.getMissingDiskBrokerIdsList());
     }
 
     private static SharedNodeId shared(io.taffrail.api.v1.SharedNodeId shared) {
