@@ -29,6 +29,8 @@ class AllOptionsTest {
             Set.of(
                     "ID",
                     "NODE",
+                    "--brokers",
+                    "--controllers",
                     "--from",
                     "--leader",
                     "--max-records",

@@ -25,6 +25,7 @@ public final class ClusterCommand {
         return new CommandLine(new ClusterCommand())
                 .addSubcommand(new DescribeCommand(streams, connection))
                 .addSubcommand(new HealthCommand(streams, connection))
+                .addSubcommand(new CheckCommand(streams, connection))
                 .addSubcommand(new QuorumCommand(streams, connection))
                 .addSubcommand(new WatchCommand(streams, connection))
                 .addSubcommand(new FinalizeCommand(streams, connection))

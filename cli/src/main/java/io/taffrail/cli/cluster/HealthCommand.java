@@ -7,7 +7,9 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterDescription;
@@ -17,6 +19,7 @@ import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -25,6 +28,7 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** {@code taffrail cluster health}. */
 @Command(
@@ -35,11 +39,27 @@ import picocli.CommandLine.Mixin;
         })
 final class HealthCommand implements Callable<Integer> {
     private static final Duration QUORUM_AT_MOST = Duration.ofSeconds(5);
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    private record Finding(Reply<ClusterDescription> cluster, List<String> ailments) {}
 
     private final Streams streams;
     private final Connection connection;
 
     @Mixin private OutputOption output;
+
+    @Option(
+            names = "--wait",
+            paramLabel = "SECONDS",
+            converter = Units.Seconds.class,
+            description = "Wait up to this long for the cluster to answer and be healthy.")
+    private int waitSeconds;
+
+    @Option(
+            names = "--brokers",
+            paramLabel = "N",
+            description = "Count it as a problem if fewer than N brokers have joined.")
+    private int brokers;
 
     HealthCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -47,23 +67,55 @@ final class HealthCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException {
-        Reply<ClusterDescription> cluster;
-        Optional<QuorumDescription> quorum;
+    public Integer call() throws IOException, InterruptedException {
+        Finding finding;
         try (TaffrailClient client = connection.open()) {
-            cluster = TaffrailClient.await(RemoteAdmin.of(client.admin()).cluster().describe());
-            quorum =
-                    cluster.value().activeControllerId().isPresent()
-                            ? quorum(client.admin().describeQuorum(), QUORUM_AT_MOST)
-                            : Optional.empty();
+            finding = awaitHealth(RemoteAdmin.of(client.admin()));
         }
-        List<String> ailments = Ailments.of(cluster.value(), quorum);
         if (output.json()) {
-            writeJson(cluster, ailments);
+            writeJson(finding.cluster(), finding.ailments());
         } else {
-            writeText(cluster.value(), ailments);
+            writeText(finding.cluster().value(), finding.ailments());
         }
-        return ailments.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
+        return finding.ailments().isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
+    }
+
+    /** Returns the first finding without problems, or the last one. */
+    private Finding awaitHealth(RemoteAdmin admin) throws InterruptedException {
+        long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
+        while (System.nanoTime() - endNanos < 0) {
+            try {
+                Finding finding = examine(admin);
+                if (finding.ailments().isEmpty()) {
+                    return finding;
+                }
+            } catch (TaffrailException e) {
+                if (!e.retriable()) {
+                    throw e;
+                }
+            }
+            TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
+        }
+        return examine(admin);
+    }
+
+    private Finding examine(RemoteAdmin admin) {
+        Reply<ClusterDescription> cluster = TaffrailClient.await(admin.cluster().describe());
+        List<String> ailments =
+                new ArrayList<>(Ailments.of(cluster.value(), quorum(cluster.value(), admin)));
+        int joined = cluster.value().brokers().size();
+        if (joined < brokers) {
+            ailments.add(
+                    "only %d of %d brokers have joined the cluster".formatted(joined, brokers));
+        }
+        return new Finding(cluster, ailments);
+    }
+
+    /** Returns the controllers' state, or empty if no controller is active. */
+    static Optional<QuorumDescription> quorum(ClusterDescription cluster, Admin admin) {
+        return cluster.activeControllerId().isPresent()
+                ? quorum(admin.describeQuorum(), QUORUM_AT_MOST)
+                : Optional.empty();
     }
 
     /**
