@@ -3,6 +3,7 @@ package io.taffrail.cli;
 
 import io.taffrail.cli.access.AclCommand;
 import io.taffrail.cli.access.QuotaCommand;
+import io.taffrail.cli.apply.ApplyCommand;
 import io.taffrail.cli.bench.BenchCommand;
 import io.taffrail.cli.cluster.BrokerCommand;
 import io.taffrail.cli.cluster.ClusterCommand;
@@ -104,6 +105,7 @@ public final class Main {
         commands.put("broker", () -> BrokerCommand.commandLine(streams, connection));
         commands.put("acl", () -> new AclCommand(streams, connection));
         commands.put("quota", () -> new QuotaCommand(streams, connection));
+        commands.put("apply", () -> new ApplyCommand(streams, connection));
         commands.put("top", () -> new TopCommand(streams, connection));
         commands.put("bench", () -> BenchCommand.commandLine(streams, connection));
         commands.put("log", () -> LogCommand.commandLine(streams));

@@ -6,10 +6,10 @@ import io.taffrail.model.access.NamePattern;
 import java.util.Optional;
 
 /** Warnings about names that are possible, but were probably meant as a list or a pattern. */
-final class LiteralNames {
+public final class LiteralNames {
     private LiteralNames() {}
 
-    static Optional<String> warning(NamePattern pattern) {
+    public static Optional<String> warning(NamePattern pattern) {
         return mistake(pattern.text().replaceFirst("^(cert|token):", ""))
                 .map(why -> "warning: '" + pattern + "' is taken literally: " + why);
     }
@@ -17,7 +17,7 @@ final class LiteralNames {
     private static Optional<String> mistake(String name) {
         boolean isSubject = name.contains("="); // of a certificate, such as CN=a,O=b
         if (name.matches(".*[,; ](cert|token|group):.*") || (name.contains(",") && !isSubject)) {
-            return Optional.of("it is one name, not a list. Repeat the command for each name");
+            return Optional.of("it is one name, not a list. Repeat it for each name");
         }
         if (name.contains("*") || name.equals(".")) {
             return Optional.of("the only wildcard is a * at the end");

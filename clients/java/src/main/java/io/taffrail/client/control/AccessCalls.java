@@ -36,6 +36,15 @@ public final class AccessCalls {
                 .thenApply(answer -> new Reply<>(answer, answer.getChanged()));
     }
 
+    /** Fails as {@link #alter} would, but changes nothing. */
+    public CompletableFuture<?> validate(AccessChange change) {
+        return UnaryCall.read(
+                connection,
+                AdminServiceGrpc.getAlterAccessMethod(),
+                AccessTranslator.toProto(change).toBuilder().setValidateOnly(true).build(),
+                "cannot change rules or quotas");
+    }
+
     CompletableFuture<AccessPolicy> describe() {
         return ask().thenApply(AccessCalls::policy);
     }

@@ -130,6 +130,32 @@ public final class TopicCalls {
                 .thenApply(answer -> Reply.each(answer.getConfigsList(), TopicValues::config));
     }
 
+    /** Fails as {@link #alterTopicConfig} would, but changes nothing. */
+    public CompletableFuture<?> validateTopicConfig(String topic, Map<String, String> set) {
+        return UnaryCall.read(
+                connection,
+                AdminServiceGrpc.getAlterTopicConfigMethod(),
+                AlterTopicConfigRequest.newBuilder()
+                        .setTopic(topic)
+                        .putAllConfigs(set)
+                        .setValidateOnly(true)
+                        .build(),
+                "cannot change the settings of topic '" + topic + "'");
+    }
+
+    /** Fails as {@link #createPartitions} would, but changes nothing. */
+    public CompletableFuture<?> validatePartitions(String topic, int partitionCount) {
+        return UnaryCall.read(
+                connection,
+                AdminServiceGrpc.getCreatePartitionsMethod(),
+                CreatePartitionsRequest.newBuilder()
+                        .setTopic(topic)
+                        .setPartitionCount(partitionCount)
+                        .setValidateOnly(true)
+                        .build(),
+                "cannot add partitions to topic '" + topic + "'");
+    }
+
     CompletableFuture<List<PartitionDescription>> createPartitions(
             String topic, int partitionCount) {
         CreatePartitionsRequest request =

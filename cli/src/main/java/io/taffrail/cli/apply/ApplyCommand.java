@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.apply;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.StandardOutput.ReaderGoneException;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.access.LiteralNames;
+import io.taffrail.client.Admin;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.model.LogError;
+import io.taffrail.model.PlainText;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.NamePattern;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code taffrail apply}. */
+@Command(
+        name = "apply",
+        description = {
+            "Create and change topics, rules and quotas as a YAML file names them.",
+            "It prints each change, can be repeated, and deletes nothing. It checks all changes"
+                    + " before it makes the first. The exit code is 2 for a mistake in the file."
+                    + " docs/commands.md describes the file."
+        })
+public final class ApplyCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Mixin private OutputOption output;
+
+    @Parameters(paramLabel = "FILE", description = "The file, or - for stdin.")
+    private Path file;
+
+    @Option(names = "--dry-run", description = "Check and print the changes, but make none.")
+    private boolean dryRun;
+
+    public ApplyCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        try {
+            Wanted wanted = read();
+            warnOfLiteralNames(wanted);
+            try (TaffrailClient client = connection.open()) {
+                apply(
+                        difference(wanted, client.admin()),
+                        new Changer(RemoteAdmin.of(client.admin())));
+            }
+            return ExitCode.OK;
+        } catch (Mistake e) {
+            streams.err()
+                    .println(
+                            "taffrail apply: %s, %s. Nothing was changed"
+                                    .formatted(file, e.getMessage()));
+            return ExitCode.USAGE;
+        }
+    }
+
+    private Wanted read() throws IOException, Mistake {
+        if (file.toString().equals("-")) {
+            return WantedFile.read(streams.in());
+        }
+        if (Files.isDirectory(file)) {
+            throw new CommandFailedException(file + " is a directory: name a file");
+        }
+        try (InputStream in = Files.newInputStream(file)) {
+            return WantedFile.read(in);
+        }
+    }
+
+    private void warnOfLiteralNames(Wanted wanted) {
+        wanted.rules()
+                .forEach(rule -> warn(rule.line(), rule.value().principal(), rule.value().name()));
+        wanted.quotas().forEach(quota -> warn(quota.line(), quota.value().principal()));
+    }
+
+    private void warn(int line, NamePattern... names) {
+        for (NamePattern name : names) {
+            LiteralNames.warning(name)
+                    .ifPresent(warning -> streams.err().println(place(line) + warning));
+        }
+    }
+
+    private String place(int line) {
+        return "%s, line %d: ".formatted(file, line);
+    }
+
+    private List<Change> difference(Wanted wanted, Admin admin)
+            throws Mistake, CommandFailedException {
+        Map<String, TopicDescription> topics = new HashMap<>();
+        for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
+            try {
+                topics.put(
+                        topic.value().name(),
+                        TaffrailClient.await(admin.describeTopic(topic.value().name())));
+            } catch (TaffrailException e) {
+                if (e.reason().isEmpty()) {
+                    throw e; // the line is not the cause
+                } else if (!e.is(LogError.UNKNOWN_TOPIC)) {
+                    throw refused(topic.line(), e, "Nothing was changed");
+                }
+            }
+        }
+        boolean namesAccess = !wanted.rules().isEmpty() || !wanted.quotas().isEmpty();
+        return Difference.between(
+                wanted,
+                topics,
+                namesAccess
+                        ? TaffrailClient.await(admin.describeAccess())
+                        : AccessPolicy.EMPTY); // it needs a permission
+    }
+
+    private void apply(List<Change> changes, Changer changer) throws IOException {
+        for (Change change : changes) {
+            try {
+                changer.validate(change);
+            } catch (TaffrailException e) {
+                throw refused(change.line(), e, "Nothing was changed");
+            }
+        }
+        for (Change change : changes) {
+            try {
+                if (!dryRun) {
+                    changer.make(change);
+                }
+            } catch (TaffrailException e) {
+                throw refused(
+                        change.line(),
+                        e,
+                        "The changes above are made. Run the command again for the rest");
+            }
+            show(change);
+        }
+        if (changes.isEmpty()) {
+            streams.err().println("nothing to change");
+        } else {
+            streams.err()
+                    .println(
+                            (dryRun ? "changes that would be made: " : "changes made: ")
+                                    + changes.size());
+        }
+    }
+
+    private CommandFailedException refused(int line, TaffrailException cause, String outcome) {
+        return new CommandFailedException(
+                List.of(place(line) + cause.getMessage(), outcome), cause);
+    }
+
+    private void show(Change change) throws IOException {
+        Change.Description description = change.describe();
+        try {
+            if (!output.json()) {
+                streams.out().write((PlainText.line(description.text()) + "\n").getBytes(UTF_8));
+                return;
+            }
+            JsonLines.print(
+                    streams.out(),
+                    json -> {
+                        json.writeStringField("action", description.action());
+                        json.writeStringField("kind", description.kind());
+                        json.writeStringField("name", description.name());
+                        json.writeStringField("detail", description.detail());
+                        json.writeNumberField("line", change.line());
+                    });
+        } catch (ReaderGoneException e) {
+            // The remaining changes are still made.
+        }
+    }
+}

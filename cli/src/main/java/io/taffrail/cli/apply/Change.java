@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.apply;
+
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.Quota;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/** Step that brings a cluster closer to the file. */
+sealed interface Change {
+    /** Returns the line of the file that asks for it. */
+    int line();
+
+    Description describe();
+
+    /**
+     * Change as the command prints it.
+     *
+     * @param action "create" or "change"
+     * @param kind "topic", "rule" or "quota"
+     * @param detail text for people; may be empty
+     */
+    record Description(String action, String kind, String name, String detail) {
+        String text() {
+            return action + " " + kind + " " + name + (detail.isEmpty() ? "" : ": " + detail);
+        }
+    }
+
+    record CreateTopic(int line, NewTopic topic) implements Change {
+        @Override
+        public Description describe() {
+            List<String> parts = new ArrayList<>();
+            topic.partitionCount().ifPresent(count -> parts.add("partitions " + count));
+            topic.replicationFactor().ifPresent(count -> parts.add("replicas " + count));
+            topic.configs().forEach((key, value) -> parts.add(key + " " + value));
+            return new Description("create", "topic", topic.topic(), String.join(", ", parts));
+        }
+    }
+
+    record AddReplicas(int line, String topic, int from, int to) implements Change {
+        @Override
+        public Description describe() {
+            return new Description("change", "topic", topic, "replicas " + from + " -> " + to);
+        }
+    }
+
+    record AddPartitions(int line, String topic, int from, int to) implements Change {
+        @Override
+        public Description describe() {
+            return new Description("change", "topic", topic, "partitions " + from + " -> " + to);
+        }
+    }
+
+    /**
+     * Change of a topic's settings.
+     *
+     * @param from present values of the keys in {@code to}
+     * @param checkable part of {@code to} that does not depend on replicas that are added first
+     */
+    record Configure(
+            int line,
+            String topic,
+            Map<String, String> from,
+            Map<String, String> to,
+            Map<String, String> checkable)
+            implements Change {
+        @Override
+        public Description describe() {
+            String detail =
+                    to.keySet().stream()
+                            .map(key -> "%s %s -> %s".formatted(key, from.get(key), to.get(key)))
+                            .collect(Collectors.joining(", "));
+            return new Description("change", "topic", topic, detail);
+        }
+    }
+
+    /** Change of a rule or a quota. */
+    sealed interface OfAccess extends Change {
+        AccessChange access();
+    }
+
+    record AddRule(int line, AccessRule rule) implements OfAccess {
+        @Override
+        public AccessChange access() {
+            return AccessChange.add(rule);
+        }
+
+        @Override
+        public Description describe() {
+            return new Description("create", "rule", rule.toString(), "");
+        }
+    }
+
+    record SetQuota(int line, Optional<Quota> from, Quota to) implements OfAccess {
+        @Override
+        public AccessChange access() {
+            return AccessChange.set(to);
+        }
+
+        @Override
+        public Description describe() {
+            String detail = from.map(old -> rates(old) + " -> ").orElse("") + rates(to);
+            return new Description(
+                    from.isEmpty() ? "create" : "change",
+                    "quota",
+                    to.principal().toString(),
+                    detail);
+        }
+
+        private static String rates(Quota quota) {
+            return "bytesIn %d, bytesOut %d, requests %d"
+                    .formatted(quota.bytesIn(), quota.bytesOut(), quota.requests());
+        }
+    }
+}

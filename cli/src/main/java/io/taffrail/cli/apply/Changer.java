@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.apply;
+
+import static io.taffrail.client.TaffrailClient.await;
+
+import io.taffrail.client.admin.PartitionReassignment;
+import io.taffrail.client.admin.ReassignmentResult;
+import io.taffrail.client.control.RemoteAdmin;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+
+/** Sender of changes to a cluster. Its methods throw the cluster's refusal. */
+final class Changer {
+    private final RemoteAdmin admin;
+
+    Changer(RemoteAdmin admin) {
+        this.admin = admin;
+    }
+
+    /** Asks whether the cluster would accept a change, with this caller's permissions. */
+    void validate(Change change) {
+        if (change instanceof Change.CreateTopic create) {
+            await(admin.createTopic(create.topic().withValidateOnly(true)));
+        } else if (change instanceof Change.AddReplicas add) {
+            addReplicas(add, true);
+        } else if (change instanceof Change.Configure configure) {
+            await(admin.topics().validateTopicConfig(configure.topic(), configure.checkable()));
+        } else if (change instanceof Change.AddPartitions add) {
+            await(admin.topics().validatePartitions(add.topic(), add.to()));
+        } else {
+            await(admin.access().validate(((Change.OfAccess) change).access()));
+        }
+    }
+
+    void make(Change change) {
+        if (change instanceof Change.CreateTopic create) {
+            await(admin.createTopic(create.topic()));
+        } else if (change instanceof Change.AddReplicas add) {
+            addReplicas(add, false);
+        } else if (change instanceof Change.Configure configure) {
+            await(admin.alterTopicConfig(configure.topic(), configure.to(), Set.of()));
+        } else if (change instanceof Change.AddPartitions add) {
+            await(admin.createPartitions(add.topic(), add.to()));
+        } else {
+            await(admin.alterAccess(((Change.OfAccess) change).access()));
+        }
+    }
+
+    private void addReplicas(Change.AddReplicas add, boolean validateOnly) {
+        List<PartitionReassignment> moves =
+                await(admin.planReplicationFactor(add.topic(), add.to())).reassignments();
+        if (moves.isEmpty()) {
+            return;
+        }
+        for (ReassignmentResult result :
+                await(admin.reassignPartitions(moves, OptionalLong.empty(), validateOnly))
+                        .values()) {
+            if (result.error().isPresent()) {
+                throw result.error().get();
+            }
+        }
+    }
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.apply;
+
+import io.taffrail.cli.apply.Wanted.At;
+import io.taffrail.client.admin.ConfigEntry;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Quota;
+import io.taffrail.model.config.TopicSetting;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/** Decision on what a cluster lacks of a file. It never decides to delete. Pure. */
+final class Difference {
+    private static final String MIN_ISR = TopicSetting.MIN_INSYNC_REPLICAS.key();
+
+    private Difference() {}
+
+    /**
+     * Returns the changes in the order in which they can be made.
+     *
+     * @param topics those of the wanted topics that exist, by name
+     */
+    static List<Change> between(
+            Wanted wanted, Map<String, TopicDescription> topics, AccessPolicy policy)
+            throws Mistake {
+        List<Change> changes = new ArrayList<>();
+        for (At<Wanted.Topic> topic : wanted.topics()) {
+            TopicDescription present = topics.get(topic.value().name());
+            changes.addAll(
+                    present == null ? List.of(creation(topic)) : growth(topic.value(), present));
+        }
+        Set<AccessRule> rules = new HashSet<>(policy.rules());
+        for (At<AccessRule> rule : wanted.rules()) {
+            if (rules.add(rule.value())) {
+                changes.add(new Change.AddRule(rule.line(), rule.value()));
+            }
+        }
+        Map<NamePattern, Quota> quotas = new HashMap<>();
+        policy.quotas().forEach(quota -> quotas.put(quota.principal(), quota));
+        for (At<Quota> quota : wanted.quotas()) {
+            Quota present = quotas.get(quota.value().principal());
+            if (!quota.value().equals(present)) {
+                changes.add(
+                        new Change.SetQuota(
+                                quota.line(), Optional.ofNullable(present), quota.value()));
+            }
+        }
+        return changes;
+    }
+
+    private static Change creation(At<Wanted.Topic> at) {
+        Wanted.Topic wanted = at.value();
+        Map<String, String> config = new HashMap<>();
+        wanted.config().forEach((key, value) -> config.put(key, value.value()));
+        NewTopic topic = NewTopic.named(wanted.name()).withConfigs(config);
+        topic = wanted.partitions().map(At::value).map(topic::withPartitionCount).orElse(topic);
+        topic =
+                wanted.replicationFactor()
+                        .map(At::value)
+                        .map(topic::withReplicationFactor)
+                        .orElse(topic);
+        return new Change.CreateTopic(at.line(), topic);
+    }
+
+    /** Adds replicas first, because min.insync.replicas must never exceed their number. */
+    private static List<Change> growth(Wanted.Topic wanted, TopicDescription present)
+            throws Mistake {
+        List<Change> changes = new ArrayList<>();
+        String name = wanted.name();
+        int replicas = present.replicationFactor();
+        Optional<At<Integer>> moreReplicas =
+                above(
+                        replicas,
+                        wanted.replicationFactor(),
+                        name,
+                        "replicas, and apply deletes none. Use 'taffrail topic alter --replication-factor'");
+        moreReplicas.ifPresent(
+                to -> changes.add(new Change.AddReplicas(to.line(), name, replicas, to.value())));
+        settings(wanted, present, moreReplicas.map(At::value).orElse(replicas))
+                .ifPresent(changes::add);
+        int partitions = present.partitionCount();
+        above(partitions, wanted.partitions(), name, "partitions, and none can be removed")
+                .ifPresent(
+                        to ->
+                                changes.add(
+                                        new Change.AddPartitions(
+                                                to.line(), name, partitions, to.value())));
+        return changes;
+    }
+
+    private static Optional<At<Integer>> above(
+            int present, Optional<At<Integer>> wanted, String topic, String ifFewer)
+            throws Mistake {
+        if (wanted.isPresent() && wanted.get().value() < present) {
+            throw new Mistake(
+                    wanted.get().line(), "topic '%s' has %d %s".formatted(topic, present, ifFewer));
+        }
+        return wanted.filter(count -> count.value() > present);
+    }
+
+    private static Optional<Change> settings(
+            Wanted.Topic wanted, TopicDescription present, int replicas) throws Mistake {
+        Map<String, String> from = new HashMap<>();
+        Map<String, String> to = new LinkedHashMap<>();
+        int line = Integer.MAX_VALUE;
+        for (var setting : wanted.config().entrySet()) {
+            String key = setting.getKey();
+            At<String> value = setting.getValue();
+            Optional<ConfigEntry> entry =
+                    present.configs().stream().filter(each -> each.name().equals(key)).findFirst();
+            if (entry.isEmpty() || differs(entry.get(), value, wanted.name())) {
+                from.put(
+                        key,
+                        entry.filter(each -> each.source() == ConfigEntry.Source.TOPIC)
+                                .map(ConfigEntry::value)
+                                .orElse("default"));
+                to.put(key, value.value());
+                line = Math.min(line, value.line());
+            }
+        }
+        Map<String, String> checkable = new HashMap<>(to);
+        if (replicas > present.replicationFactor() && !to.getOrDefault(MIN_ISR, "").isEmpty()) {
+            if (Integer.parseInt(checkable.remove(MIN_ISR)) > replicas) {
+                throw new Mistake(
+                        wanted.config().get(MIN_ISR).line(),
+                        "%s of topic '%s' must not exceed its %d replicas"
+                                .formatted(MIN_ISR, wanted.name(), replicas));
+            }
+        }
+        return to.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Change.Configure(line, wanted.name(), from, to, checkable));
+    }
+
+    /** Counts an equal default as a difference, because it can change without the file. */
+    private static boolean differs(ConfigEntry present, At<String> wanted, String topic)
+            throws Mistake {
+        boolean equal = present.value().equals(wanted.value());
+        if (present.readOnly() && !equal) {
+            throw new Mistake(
+                    wanted.line(),
+                    "%s of topic '%s' is '%s', and cannot change"
+                            .formatted(present.name(), topic, present.value()));
+        }
+        return !present.readOnly() && (!equal || present.source() != ConfigEntry.Source.TOPIC);
+    }
+}

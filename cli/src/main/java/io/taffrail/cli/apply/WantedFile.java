@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.apply;
+
+import io.taffrail.cli.apply.Element.Fields;
+import io.taffrail.cli.apply.Wanted.At;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.PatternChecks;
+import io.taffrail.model.access.Quota;
+import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.config.Quantity;
+import io.taffrail.model.config.TopicSetting;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Reader of the file that docs/commands.md describes. It makes all checks that need no cluster. */
+final class WantedFile {
+    private WantedFile() {}
+
+    static Wanted read(InputStream in) throws IOException, Mistake {
+        Fields file = Element.read(in).fields("topics", "rules", "quotas");
+        List<At<Wanted.Topic>> topics = new ArrayList<>();
+        for (var each : file.entries("topics").entrySet()) {
+            topics.add(new At<>(each.getValue().line(), topic(each.getKey(), each.getValue())));
+        }
+        List<At<AccessRule>> rules = new ArrayList<>();
+        for (Element each : file.items("rules")) {
+            rules.add(new At<>(each.line(), rule(each)));
+        }
+        List<At<Quota>> quotas = new ArrayList<>();
+        for (var each : file.entries("quotas").entrySet()) {
+            quotas.add(new At<>(each.getValue().line(), quota(each.getKey(), each.getValue())));
+        }
+        return new Wanted(topics, rules, quotas);
+    }
+
+    private static Wanted.Topic topic(String name, Element topic) throws Mistake {
+        topic.check(() -> NewTopic.named(name));
+        if (TopicEntry.isInternal(name)) {
+            throw topic.mistake("names that begin with __ are reserved");
+        }
+        Fields fields = topic.fields("partitions", "replicationFactor", "config");
+        Map<String, At<String>> config = new LinkedHashMap<>();
+        for (var each : fields.entries("config").entrySet()) {
+            config.put(each.getKey(), setting(each.getKey(), each.getValue()));
+        }
+        return new Wanted.Topic(
+                name,
+                count(fields.optional("partitions")),
+                count(fields.optional("replicationFactor")),
+                config);
+    }
+
+    private static Optional<At<Integer>> count(Optional<Element> given) throws Mistake {
+        if (given.isEmpty()) {
+            return Optional.empty();
+        }
+        String text = given.get().text();
+        if (!text.matches("[1-9][0-9]{0,8}")) {
+            throw given.get().mistake("'" + text + "' must be a whole number from 1");
+        }
+        return Optional.of(new At<>(given.get().line(), Integer.parseInt(text)));
+    }
+
+    private static At<String> setting(String key, Element value) throws Mistake {
+        Optional<TopicSetting> setting = TopicSetting.named(key);
+        if (setting.isEmpty()) {
+            throw value.mistake(
+                    "unknown setting; allowed are "
+                            + Stream.of(TopicSetting.values())
+                                    .map(TopicSetting::key)
+                                    .collect(Collectors.joining(", ")));
+        }
+        String plain = value.as(text -> Quantity.plain(key, text));
+        Optional<String> problem = setting.get().problemWith(plain);
+        if (problem.isPresent()) {
+            throw value.mistake(problem.get());
+        }
+        return new At<>(value.line(), plain);
+    }
+
+    private static AccessRule rule(Element rule) throws Mistake {
+        Fields fields = rule.fields("principal", "operation", "resource");
+        String principal = fields.required("principal").text();
+        String operation = fields.required("operation").text();
+        String resource = fields.required("resource").text();
+        return rule.check(
+                        () ->
+                                matchable(
+                                        AccessChange.add(
+                                                AccessRule.parse(principal, operation, resource))))
+                .added()
+                .get(0);
+    }
+
+    private static Quota quota(String principal, Element quota) throws Mistake {
+        Fields fields = quota.fields("bytesIn", "bytesOut", "requests");
+        long bytesIn = rate(fields.optional("bytesIn"), Quantity.BYTES_PER_SECOND);
+        long bytesOut = rate(fields.optional("bytesOut"), Quantity.BYTES_PER_SECOND);
+        long requests = rate(fields.optional("requests"), Quantity.PER_SECOND);
+        if (bytesIn == 0 && bytesOut == 0 && requests == 0) {
+            throw quota.mistake(
+                    "set bytesIn, bytesOut or requests. Only 'taffrail quota remove' removes a quota");
+        }
+        return quota.check(
+                        () ->
+                                matchable(
+                                        AccessChange.set(
+                                                new Quota(
+                                                        NamePattern.parse(principal),
+                                                        bytesIn,
+                                                        bytesOut,
+                                                        requests))))
+                .quotas()
+                .get(0);
+    }
+
+    private static long rate(Optional<Element> given, Quantity unit) throws Mistake {
+        return given.isEmpty() ? 0 : given.get().as(unit::parse);
+    }
+
+    private static AccessChange matchable(AccessChange change) {
+        PatternChecks.requireMatchable(change);
+        return change;
+    }
+}
