@@ -19,7 +19,7 @@ spec:
   policyTypes:
     - Ingress
   ingress:
-    # the other nodes, and the pod of helm test
+    # the other nodes, and the pods of the hooks
     - from:
         - podSelector:
             matchLabels:
@@ -148,6 +148,9 @@ metadata:
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
     app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+  annotations:
+    # tells the next upgrade whether it restarts the pods
+    taffrail.io/pod-checksum: "8403cea82ab955a7646e1393454831dfda1a3972a024aaad8ac564835c82fd35"
 spec:
   replicas: 3
   serviceName: taffrail-nodes
@@ -170,8 +173,8 @@ spec:
     spec:
       serviceAccountName: taffrail
       automountServiceAccountToken: false
-      enableServiceLinks: false
       terminationGracePeriodSeconds: 75
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 10001
@@ -239,25 +242,25 @@ spec:
             httpGet:
               path: /healthz
               port: http
+            failureThreshold: 900
             periodSeconds: 1
             timeoutSeconds: 5
-            failureThreshold: 900
           # Says only that the process answers: a node that verifies its logs after a crash is alive.
           livenessProbe:
             httpGet:
               path: /healthz
               port: http
+            failureThreshold: 6
             periodSeconds: 10
             timeoutSeconds: 10
-            failureThreshold: 6
-          # A node becomes ready when all its replicas are in sync, so a rolling update waits for that.
+          # A node becomes ready when its replicas are in sync and its peers reach it, so a rolling update waits for that.
           readinessProbe:
             httpGet:
               path: /readyz
               port: http
+            failureThreshold: 3
             periodSeconds: 2
             timeoutSeconds: 5
-            failureThreshold: 3
           resources:
             limits:
               memory: 2Gi

@@ -119,6 +119,8 @@ tests:
   - name: partitions with problems, as the active controller counts them
     interval: 15s
     input_series:
+      - series: up{job="taffrail", instance="n1:9652"}
+        values: 1x80
       - series: taffrail_controller_partitions_offline{instance="n1:9652"}
         values: 0x4 2x80
       - series: taffrail_controller_partitions_offline{instance="n2:9652"}
@@ -232,4 +234,34 @@ tests:
           - labels: '{instance="expired:9652"}'
             value: 1
           - labels: '{instance="expiring:9652"}'
+            value: 1
+
+  - name: all pods are gone, so their series end
+    interval: 15s
+    input_series:
+      - series: up{job="taffrail", instance="n1:9652"}
+        values: 1x3 stale
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 2m
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 4m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailTargetsMissing", alertstate="firing", severity="critical"}
+            value: 1
+
+  - name: one pod is gone
+    interval: 15s
+    input_series:
+      - series: up{job="taffrail", instance="n1:9652"}
+        values: 1x80
+      - series: taffrail_controller_brokers_fenced{instance="n1:9652"}
+        values: 1x80
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 14m
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 16m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailBrokersFenced", alertstate="firing", severity="warning"}
             value: 1

@@ -18,10 +18,15 @@ image:
 # The chart itself sets node.id, roles, rack, data.dir, controllers, insecure.listen and the addresses.
 config: {}
 
-# Volume of each pod. Kubernetes cannot change it in an existing StatefulSet.
+# Topics, rules and quotas, as the file of `taffrail apply` has them (docs/commands.md). A Job applies them after each
+# installation and upgrade. It deletes nothing.
+apply: {}
+
+# Volume of each pod. Kubernetes cannot change it in an existing StatefulSet: see "Larger volumes" in docs/kubernetes.md.
 storage:
   size: 100Gi
   class: "" # default: the cluster's default storage class
+  annotations: {} # of the claims
 
 resources:
   requests:
@@ -44,6 +49,27 @@ topologySpread:
   host: ScheduleAnyway
   zone: ScheduleAnyway
 
+# Before an upgrade, a pod runs `taffrail cluster check`. It refuses an upgrade that would stop writes, or remove a node that
+# has data. To skip it for one repair, add --no-hooks to `helm upgrade`.
+upgradeCheck:
+  enabled: true
+
+# Time that a rolling update waits after a pod is ready. A pod is ready when all other brokers have reached it. If the cluster
+# has several DNS caches, set this above their time to live.
+minReadySeconds: 0
+
+podDisruptionBudget:
+  enabled: true
+  maxUnavailable: 1 # 0 forbids all evictions. With more than 1, a drain can stop writes
+  unhealthyPodEvictionPolicy: "" # IfHealthyBudget or AlwaysAllow
+
+# Changes to periodSeconds, timeoutSeconds, failureThreshold or initialDelaySeconds. The defaults of the first three are 1, 5
+# and 900 for startup; 10, 10 and 6 for liveness; 2, 5 and 3 for readiness.
+probes:
+  startup: {}
+  liveness: {}
+  readiness: {}
+
 # Time between the end of a pod's readiness and SIGTERM. New connections are no longer sent to the pod by then. Only on
 # Kubernetes 1.30 or newer; earlier versions send SIGTERM at once.
 preStopSleepSeconds: 3
@@ -57,6 +83,25 @@ tls:
   secret: "" # Secret with tls.crt, tls.key and ca.crt for all nodes, as cert-manager writes it. Default: no TLS
   principal: "" # principal of that certificate, such as cert:taffrail-node
   mode: enforce # to secure a running cluster, upgrade three times: accept, prefer, enforce
+  # Issuer of cert-manager, such as {name: internal-ca, kind: ClusterIssuer}. The chart then requests the certificate, and
+  # secret and principal have defaults. Everyone who may use this issuer can get the certificate of a node.
+  issuer: {}
+  dnsNames: [] # further names for that certificate, such as of a load balancer
+
+# Service for clients.
+service:
+  type: ClusterIP # or NodePort, LoadBalancer
+  annotations: {}
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+
+# Route of the Gateway API to that Service. It exists if there are parentRefs.
+grpcRoute:
+  parentRefs: []
+  hostnames: []
+
+# Whether service.type and grpcRoute may offer the API outside of Kubernetes although TLS is not enforced.
+exposeWithoutTls: false
 
 # Unless TLS is enforced, every program that reaches port 9650 can read, write and delete all data.
 networkPolicy:
@@ -71,6 +116,43 @@ serviceMonitor:
   enabled: false
   interval: 15s
   labels: {}
+
+# Alert rules for this release. They need the serviceMonitor.
+prometheusRule:
+  enabled: false
+  labels: {}
+
+# ConfigMap with the dashboard, for the sidecar of Grafana.
+dashboard:
+  enabled: false
+  labels: {} # default: {grafana_dashboard: "1"}
+  annotations: {}
+
+# Name of the StatefulSet and all other objects. Default: from the name of the release. Set it only for a new installation,
+# because the nodes find their volumes by it.
+fullnameOverride: ""
+
+commonLabels: {} # of all objects and pods, except the claims
+
+serviceAccount:
+  create: true
+  name: "" # default: the name of the StatefulSet
+  annotations: {}
+
+# These replace the chart's settings, which meet Pod Security "restricted" with the user 10001. OpenShift chooses the user, so
+# there: podSecurityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
+podSecurityContext: {}
+securityContext: {}
+
+# For the container of a node, such as a volume with the file for jwt.keys.
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
+
+# Pods of `helm test`, of the upgrade check and of apply. They also get nodeSelector, tolerations and the security settings.
+hooks:
+  resources: {} # default: requests of 100m and 256Mi, and a limit of 512Mi
+  podAnnotations: {} # such as to keep a mesh from adding a sidecar that never ends
 
 podAnnotations: {}
 podLabels: {}

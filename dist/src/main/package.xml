@@ -78,9 +78,14 @@
       <includes>
         <include>helm/**</include>
         <include>kubernetes/taffrail.yaml</include>
-        <include>monitoring/alerts.yml</include>
-        <include>monitoring/dashboard.json</include>
       </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
+      <!-- The source tree has symbolic links there. -->
+      <directory>../deploy/helm/taffrail/files</directory>
+      <outputDirectory>deploy/monitoring</outputDirectory>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>

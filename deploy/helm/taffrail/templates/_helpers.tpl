@@ -1,7 +1,12 @@
+{{/* `helm upgrade --reuse-values` keeps the defaults of the installed chart. So a value that an earlier chart lacked may be
+missing here, and that must mean the same as its default. */}}
+
 {{/* Name of the StatefulSet, the client Service and everything else: the release's name, with "taffrail" in it. Pods add
-"-nodes" and an ordinal, and a DNS name has at most 63 characters. */}}
+"-nodes" and an ordinal, and a DNS name has at most 63 characters. This rule cannot change, because the names of the claims
+follow from it: with another name, the nodes would start on empty volumes. */}}
 {{- define "taffrail.name" -}}
-{{- if contains "taffrail" .Release.Name }}{{ .Release.Name | trunc 50 | trimSuffix "-" }}
+{{- if .Values.fullnameOverride }}{{ .Values.fullnameOverride }}
+{{- else if contains "taffrail" .Release.Name }}{{ .Release.Name | trunc 50 | trimSuffix "-" }}
 {{- else }}{{ printf "%s-taffrail" .Release.Name | trunc 50 | trimSuffix "-" }}
 {{- end }}
 {{- end }}
@@ -22,6 +27,23 @@ app.kubernetes.io/component: node
 app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
+{{- with .Values.commonLabels }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* Value of the label `cluster` of all metrics. */}}
+{{- define "taffrail.cluster" -}}
+{{ .Release.Namespace }}/{{ .Release.Name }}
+{{- end }}
+
+{{- define "taffrail.serviceAccount" -}}
+{{ (.Values.serviceAccount).name | default (include "taffrail.name" .) }}
+{{- end }}
+
+{{/* Not empty unless the value is false. */}}
+{{- define "taffrail.unlessFalse" -}}
+{{ if ne (toString (index . 0)) "false" }}true{{ end }}
 {{- end }}
 
 {{- define "taffrail.image" -}}
@@ -43,7 +65,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- $text := toString . -}}
 {{- $number := regexFind "^[0-9.]+" $text | float64 -}}
 {{- $unit := regexFind "[A-Za-z]*$" $text -}}
-{{- $bytes := dict "" 1 "k" 1000 "M" 1000000 "G" 1000000000 "T" 1000000000000 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- $bytes := dict "" 1 "k" 1000 "M" 1000000 "G" 1000000000 "T" 1000000000000 "P" 1000000000000000 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 -}}
 {{- if not (hasKey $bytes $unit) }}{{ fail (printf "resources.limits.memory is %s: use a unit such as Gi or Mi" $text) }}{{ end -}}
 {{- divf (mulf $number (get $bytes $unit)) 1048576 | floor | int64 -}}
 {{- end }}
@@ -69,15 +91,18 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 
 {{/* Security settings of every container. */}}
 {{- define "taffrail.containerSecurity" -}}
+{{- if .Values.securityContext }}{{ toYaml .Values.securityContext }}{{ else -}}
 allowPrivilegeEscalation: false
 readOnlyRootFilesystem: true
 capabilities:
   drop:
     - ALL
 {{- end }}
+{{- end }}
 
 {{/* Security settings of every pod. The image's user is 10001. */}}
 {{- define "taffrail.podSecurity" -}}
+{{- if .Values.podSecurityContext }}{{ toYaml .Values.podSecurityContext }}{{ else -}}
 runAsNonRoot: true
 runAsUser: 10001
 runAsGroup: 10001
@@ -86,10 +111,53 @@ fsGroupChangePolicy: OnRootMismatch
 seccompProfile:
   type: RuntimeDefault
 {{- end }}
+{{- end }}
+
+{{/* Settings of every pod that say where it may run, and how it gets the image. */}}
+{{- define "taffrail.placement" -}}
+enableServiceLinks: false
+securityContext:
+  {{- include "taffrail.podSecurity" . | nindent 2 }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ . }}
+  {{- end }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- end }}
+
+{{/* Name of the Secret with the nodes' certificate. Empty without TLS. */}}
+{{- define "taffrail.tlsSecret" -}}
+{{ .Values.tls.secret | default (empty (.Values.tls.issuer).name | ternary "" (printf "%s-tls" (include "taffrail.name" .))) }}
+{{- end }}
+
+{{- define "taffrail.tlsPrincipal" -}}
+{{- if and (.Values.tls.issuer).name (not .Values.tls.principal) -}}
+cert:{{ printf "%s.%s" (include "taffrail.name" .) .Release.Namespace | trunc 64 }}
+{{- else -}}
+{{ required "tls.principal is missing: the principal of the certificate in tls.secret, such as cert:taffrail-node" .Values.tls.principal }}
+{{- end -}}
+{{- end }}
+
+{{/* Fails if the API would be offered outside of Kubernetes without TLS. Takes the context and the value that does so. */}}
+{{- define "taffrail.requireTls" -}}
+{{- $root := index . 0 -}}
+{{- if not (or (include "taffrail.enforcesTls" $root) $root.Values.exposeWithoutTls) -}}
+{{- fail (printf "%s offers the API outside of Kubernetes, but TLS is not enforced, so every caller could read, write and delete all data. Set up tls, or exposeWithoutTls=true if something else keeps strangers out" (index . 1)) -}}
+{{- end -}}
+{{- end }}
 
 {{/* Not empty if the nodes serve only TLS. */}}
 {{- define "taffrail.enforcesTls" -}}
-{{ if and .Values.tls.secret (eq .Values.tls.mode "enforce") }}true{{ end }}
+{{ if and (include "taffrail.tlsSecret" .) (eq .Values.tls.mode "enforce") }}true{{ end }}
 {{- end }}
 
 {{/* Variables with which commands use the certificate of the nodes. */}}
@@ -111,5 +179,5 @@ seccompProfile:
 {{- define "taffrail.tlsVolume" -}}
 - name: tls
   secret:
-    secretName: {{ .Values.tls.secret }}
+    secretName: {{ include "taffrail.tlsSecret" . }}
 {{- end }}

@@ -13,11 +13,11 @@ data:
     api.listen: 0.0.0.0:9650
     raft.listen: 0.0.0.0:9651
     http.listen: 0.0.0.0:9652
-    {{- if .Values.tls.secret }}
+    {{- if include "taffrail.tlsSecret" . }}
     tls.certificate: /etc/taffrail-tls/tls.crt
     tls.key: /etc/taffrail-tls/tls.key
     tls.ca: /etc/taffrail-tls/ca.crt
-    security.nodes: {{ required "tls.principal is missing: the principal of the certificate in tls.secret, such as cert:taffrail-node" .Values.tls.principal | quote }}
+    security.nodes: {{ include "taffrail.tlsPrincipal" . | quote }}
     security.mode: {{ .Values.tls.mode }}
     {{- end }}
     {{- if not (include "taffrail.enforcesTls" .) }}

@@ -12,7 +12,7 @@ spec:
   policyTypes:
     - Ingress
   ingress:
-    # the other nodes, and the pod of helm test
+    # the other nodes, and the pods of the hooks
     - from:
         - podSelector:
             matchLabels:

@@ -1,8 +1,14 @@
+{{- if include "taffrail.unlessFalse" (list (.Values.serviceAccount).create) }}
 # Nodes do not use the Kubernetes API.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ include "taffrail.name" . }}
+  name: {{ include "taffrail.serviceAccount" . }}
   labels:
     {{- include "taffrail.labels" . | nindent 4 }}
+  {{- with (.Values.serviceAccount).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 automountServiceAccountToken: false
+{{- end }}

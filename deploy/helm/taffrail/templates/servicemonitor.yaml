@@ -20,4 +20,14 @@ spec:
     - port: http
       path: /metrics
       interval: {{ .Values.serviceMonitor.interval }}
+      relabelings:
+        - action: replace
+          targetLabel: cluster
+          replacement: {{ include "taffrail.cluster" . }}
+        {{- if not (contains "taffrail" (include "taffrail.name" .)) }}
+        # The alerts and the dashboard look for this word, which a long or overridden name lacks.
+        - action: replace
+          targetLabel: job
+          replacement: {{ include "taffrail.name" . }}-taffrail
+        {{- end }}
 {{- end }}

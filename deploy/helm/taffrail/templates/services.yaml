@@ -1,3 +1,5 @@
+{{- $plaintext := not (include "taffrail.tlsSecret" .) }}
+{{- $type := (.Values.service).type | default "ClusterIP" }}
 # Address for clients. Any broker serves every request.
 apiVersion: v1
 kind: Service
@@ -5,14 +7,31 @@ metadata:
   name: {{ include "taffrail.name" . }}
   labels:
     {{- include "taffrail.labels" . | nindent 4 }}
+  {{- with (.Values.service).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
 spec:
+  {{- if ne $type "ClusterIP" }}
+  {{- include "taffrail.requireTls" (list . "service.type") }}
+  type: {{ $type }}
+  {{- end }}
+  {{- with (.Values.service).loadBalancerClass }}
+  loadBalancerClass: {{ . }}
+  {{- end }}
+  {{- with (.Values.service).loadBalancerSourceRanges }}
+  loadBalancerSourceRanges:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
   selector:
     {{- include "taffrail.selector" . | nindent 4 }}
   ports:
     - name: api
       port: 9650
       targetPort: api
+      {{- if $plaintext }}
       appProtocol: kubernetes.io/h2c
+      {{- end }}
 ---
 # DNS names of the nodes, through which they find each other before they are ready.
 apiVersion: v1
@@ -31,7 +50,9 @@ spec:
     - name: api
       port: 9650
       targetPort: api
+      {{- if $plaintext }}
       appProtocol: kubernetes.io/h2c
+      {{- end }}
     - name: raft
       port: 9651
       targetPort: raft

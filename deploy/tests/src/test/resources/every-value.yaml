@@ -13,9 +13,15 @@ config:
 tls:
   secret: node-certificate
   principal: cert:node
+  issuer:
+    name: internal-ca
+    kind: ClusterIssuer
+  dnsNames: [logs.example.com]
 storage:
   size: 1Ti
   class: fast
+  annotations:
+    example.com/backup: daily
 resources:
   limits:
     memory: 4G
@@ -53,3 +59,55 @@ affinity:
             - key: disk
               operator: Exists
 priorityClassName: high
+apply:
+  topics:
+    orders:
+      config:
+        retention.ms: 31536000000
+minReadySeconds: 35
+podDisruptionBudget:
+  maxUnavailable: 0
+  unhealthyPodEvictionPolicy: AlwaysAllow
+probes:
+  readiness:
+    periodSeconds: 7
+service:
+  type: LoadBalancer
+  annotations:
+    example.com/internal: "true"
+  loadBalancerClass: example.com/fast
+  loadBalancerSourceRanges: [10.0.0.0/8]
+grpcRoute:
+  parentRefs:
+    - name: gateway
+  hostnames: [logs.example.com]
+prometheusRule:
+  enabled: true
+  labels:
+    rules: logs
+dashboard:
+  enabled: true
+  annotations:
+    grafana_folder: logs
+commonLabels:
+  cost-center: "4711"
+serviceAccount:
+  name: logs-account
+  annotations:
+    example.com/role: logs
+extraEnv:
+  - name: TZ
+    value: UTC
+extraVolumes:
+  - name: keys
+    configMap:
+      name: jwt-keys
+extraVolumeMounts:
+  - name: keys
+    mountPath: /etc/keys
+hooks:
+  resources:
+    requests:
+      cpu: 70m
+  podAnnotations:
+    example.com/sidecar: "false"

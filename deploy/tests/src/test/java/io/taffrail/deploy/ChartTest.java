@@ -15,6 +15,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,7 +50,7 @@ final class ChartTest {
 
     @Test
     void everyValueHasItsPlace() throws IOException, ConfigException {
-        String text = Helm.template(EVERY_VALUE, "--kube-version=1.30.0");
+        String text = Helm.template(EVERY_VALUE, "--kube-version=1.30.0", "--is-upgrade");
         Manifest manifest = Manifest.parse(text);
         ManifestRules.check(manifest, 3);
 
@@ -66,7 +68,41 @@ final class ChartTest {
                 .returns("-Xmx2048m -XX:MaxDirectMemorySize=1g", each -> each.getValue());
         assertThat(container(manifest).getLifecycle().getPreStop().getSleep().getSeconds())
                 .isEqualTo(3);
-        assertThat(manifest.serviceMonitors()).singleElement().asString().contains("port: http");
+        assertThat(container(manifest).getReadinessProbe().getPeriodSeconds()).isEqualTo(7);
+        assertThat(manifest.custom().get("ServiceMonitor"))
+                .contains("port: http", "targetLabel: cluster", "replacement: default/taffrail");
+        assertThat(manifest.custom().get("PrometheusRule"))
+                .contains(
+                        "rules: logs",
+                        "absent(up{cluster=\"default/taffrail\"})",
+                        "The metric taffrail_partition_offline names")
+                .doesNotContain("job=");
+        assertThat(manifest.custom().get("Certificate"))
+                .contains("commonName: \"node\"", "- logs.example.com", "name: internal-ca");
+        assertThat(manifest.custom().get("GRPCRoute"))
+                .contains("name: gateway")
+                .doesNotContain("internal");
+        assertThat(manifest.objects())
+                .allSatisfy(
+                        each ->
+                                assertThat(each.getMetadata().getLabels())
+                                        .containsKey("cost-center"));
+        assertThat(manifest.commandPods())
+                .hasSize(3)
+                .allSatisfy(
+                        pod -> {
+                            assertThat(pod.getSpec().getNodeSelector()).containsKey("disk");
+                            assertThat(pod.getSpec().getTolerations()).hasSize(1);
+                            assertThat(
+                                            pod.getSpec()
+                                                    .getContainers()
+                                                    .get(0)
+                                                    .getResources()
+                                                    .getRequests())
+                                    .containsOnlyKeys("cpu");
+                            assertThat(pod.getMetadata().getAnnotations())
+                                    .containsKey("example.com/sidecar");
+                        });
         assertThat(text)
                 .contains(
                         "image: registry.example.com/logs/taffrail:1.2.3",
@@ -80,8 +116,91 @@ final class ChartTest {
                         "team: logs",
                         "disk: ssd",
                         "operator: Exists",
-                        "priorityClassName: high");
+                        "priorityClassName: high",
+                        "retention.ms: 31536000000",
+                        "minReadySeconds: 35",
+                        "maxUnavailable: 0",
+                        "unhealthyPodEvictionPolicy: AlwaysAllow",
+                        "type: LoadBalancer",
+                        "example.com/internal:",
+                        "loadBalancerClass: example.com/fast",
+                        "- 10.0.0.0/8",
+                        "grafana_dashboard: \"1\"",
+                        "grafana_folder: logs",
+                        "example.com/role: logs",
+                        "example.com/backup: daily",
+                        "name: TZ",
+                        "mountPath: /etc/keys",
+                        "cluster check --nodes=5 --controllers=3 --restart")
+                .doesNotContain("h2c");
         assertThat(Helm.lint(EVERY_VALUE)).returns(0, Helm.Outcome::exitCode);
+    }
+
+    /** {@code --reuse-values} renders the new templates with the defaults of the old chart. */
+    @Test
+    void releasedDefaultsGiveTheSameObjects() throws IOException {
+        String removed =
+                Stream.of(
+                                "apply",
+                                "upgradeCheck",
+                                "minReadySeconds",
+                                "podDisruptionBudget",
+                                "probes",
+                                "service",
+                                "grpcRoute",
+                                "exposeWithoutTls",
+                                "prometheusRule",
+                                "dashboard",
+                                "fullnameOverride",
+                                "commonLabels",
+                                "serviceAccount",
+                                "podSecurityContext",
+                                "securityContext",
+                                "extraEnv",
+                                "extraVolumes",
+                                "extraVolumeMounts",
+                                "hooks",
+                                "tls.issuer",
+                                "tls.dnsNames",
+                                "storage.annotations")
+                        .map(name -> name + "=null")
+                        .collect(Collectors.joining(","));
+
+        assertThat(Helm.template("--is-upgrade", "--set=" + removed))
+                .isEqualTo(Helm.template("--is-upgrade"));
+    }
+
+    @Test
+    void aLongNameKeepsItsClaimsAndStillMatchesTheAlerts() throws IOException {
+        String release = "a".repeat(42);
+        Manifest manifest =
+                Manifest.parse(
+                        Helm.template(
+                                "--name-template=" + release, "--set=serviceMonitor.enabled=true"));
+
+        assertThat(manifest.only(V1StatefulSet.class).getMetadata().getName())
+                .isEqualTo(release + "-taffrai");
+        assertThat(manifest.custom().get("ServiceMonitor"))
+                .containsPattern("targetLabel: job\\s+replacement: \\S*taffrail");
+    }
+
+    @Test
+    void anIssuerAndAPlatformsUserNeedNoOtherValues() throws IOException {
+        assertThat(
+                        Helm.template(
+                                "--set=tls.issuer.name=ca,fullnameOverride=log,podSecurityContext.runAsNonRoot=true,securityContext.privileged=false",
+                                "--set=podDisruptionBudget.enabled=false,serviceAccount.create=false,upgradeCheck.enabled=false",
+                                "--is-upgrade"))
+                .contains(
+                        "secretName: log-tls",
+                        "security.nodes: \"cert:log.default\"",
+                        "commonName: \"log.default\"",
+                        "privileged: false")
+                .doesNotContain(
+                        "10001",
+                        "kind: PodDisruptionBudget",
+                        "kind: ServiceAccount",
+                        "pre-upgrade");
     }
 
     @Test
@@ -109,6 +228,11 @@ final class ChartTest {
         refuses(
                 "heap is 1Gi, but resources.limits.memory is 2Gi: a heap must be smaller than half",
                 "heap=1Gi");
+        refuses(
+                "service.type offers the API outside of Kubernetes, but TLS is not enforced",
+                "service.type=LoadBalancer");
+        refuses("grpcRoute offers the API", "grpcRoute.parentRefs[0].name=gateway");
+        refuses("prometheusRule needs serviceMonitor", "prometheusRule.enabled=true");
     }
 
     @Test

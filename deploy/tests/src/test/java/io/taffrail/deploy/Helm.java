@@ -85,7 +85,7 @@ final class Helm {
     }
 
     /**
-     * Renders the chart, with the job of {@code helm test}. The release is named taffrail, unless
+     * Renders the chart, with the pod of {@code helm test}. The release is named taffrail, unless
      * an option says otherwise.
      */
     static String template(String... options) throws IOException {

@@ -8,15 +8,20 @@ import io.kubernetes.client.openapi.JSON;
 import io.kubernetes.client.openapi.models.V1ConfigMap;
 import io.kubernetes.client.openapi.models.V1Job;
 import io.kubernetes.client.openapi.models.V1NetworkPolicy;
+import io.kubernetes.client.openapi.models.V1Pod;
 import io.kubernetes.client.openapi.models.V1PodDisruptionBudget;
+import io.kubernetes.client.openapi.models.V1PodTemplateSpec;
 import io.kubernetes.client.openapi.models.V1Service;
 import io.kubernetes.client.openapi.models.V1ServiceAccount;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -25,32 +30,35 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
  * Objects of a rendered manifest. They are parsed strictly: an unknown or missing field, a wrong
  * type, and a field that is set twice are errors.
  *
- * @param serviceMonitors text of the objects for the Prometheus operator, whose types are unknown
+ * @param custom text of the objects for operators and gateways by kind, whose types are unknown
  *     here
  */
-record Manifest(List<KubernetesObject> objects, List<String> serviceMonitors) {
+record Manifest(List<KubernetesObject> objects, Map<String, String> custom) {
     private static final Map<String, Class<? extends KubernetesObject>> TYPES =
             Map.of(
                     "v1 ConfigMap", V1ConfigMap.class,
+                    "v1 Pod", V1Pod.class,
                     "v1 Service", V1Service.class,
                     "v1 ServiceAccount", V1ServiceAccount.class,
                     "apps/v1 StatefulSet", V1StatefulSet.class,
                     "batch/v1 Job", V1Job.class,
                     "networking.k8s.io/v1 NetworkPolicy", V1NetworkPolicy.class,
                     "policy/v1 PodDisruptionBudget", V1PodDisruptionBudget.class);
+    private static final Set<String> CUSTOM =
+            Set.of("ServiceMonitor", "PrometheusRule", "Certificate", "GRPCRoute");
     private static final Pattern TYPE =
             Pattern.compile("^apiVersion: (\\S+)\nkind: (\\S+)$", Pattern.MULTILINE);
 
     static Manifest parse(String text) {
         List<KubernetesObject> objects = new ArrayList<>();
-        List<String> serviceMonitors = new ArrayList<>();
+        Map<String, String> custom = new HashMap<>();
         for (String document : text.split("(?m)^---$", -1)) {
             Matcher type = TYPE.matcher(document);
             if (!type.find()) {
                 continue; // only comments
             }
-            if (type.group(2).equals("ServiceMonitor")) {
-                serviceMonitors.add(document);
+            if (CUSTOM.contains(type.group(2))) {
+                custom.put(type.group(2), document);
                 continue;
             }
             String name = type.group(1) + " " + type.group(2);
@@ -59,7 +67,7 @@ record Manifest(List<KubernetesObject> objects, List<String> serviceMonitors) {
             }
             objects.add(JSON.getGson().fromJson(json(document), TYPES.get(name)));
         }
-        return new Manifest(objects, serviceMonitors);
+        return new Manifest(objects, custom);
     }
 
     private static JsonElement json(String document) {
@@ -71,6 +79,19 @@ record Manifest(List<KubernetesObject> objects, List<String> serviceMonitors) {
 
     <T extends KubernetesObject> List<T> all(Class<T> type) {
         return objects.stream().filter(type::isInstance).map(type::cast).toList();
+    }
+
+    /** Returns the pods of the test and the hooks. */
+    List<V1PodTemplateSpec> commandPods() {
+        return Stream.concat(
+                        all(V1Pod.class).stream()
+                                .map(
+                                        pod ->
+                                                new V1PodTemplateSpec()
+                                                        .metadata(pod.getMetadata())
+                                                        .spec(pod.getSpec())),
+                        all(V1Job.class).stream().map(job -> job.getSpec().getTemplate()))
+                .toList();
     }
 
     /** Returns the only object of a type. */

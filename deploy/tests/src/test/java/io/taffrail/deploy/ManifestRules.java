@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kubernetes.client.openapi.models.V1Container;
 import io.kubernetes.client.openapi.models.V1ContainerPort;
-import io.kubernetes.client.openapi.models.V1Job;
 import io.kubernetes.client.openapi.models.V1NetworkPolicy;
 import io.kubernetes.client.openapi.models.V1ObjectMeta;
 import io.kubernetes.client.openapi.models.V1PersistentVolumeClaim;
@@ -78,8 +77,8 @@ final class ManifestRules {
                             assertThat(pod.getMetadata().getLabels())
                                     .containsAllEntriesOf(selector);
                         });
-        for (V1Job job : manifest.all(V1Job.class)) {
-            V1ObjectMeta other = job.getSpec().getTemplate().getMetadata();
+        for (V1PodTemplateSpec command : manifest.commandPods()) {
+            V1ObjectMeta other = command.getMetadata();
             assertThat(selectors)
                     .as("clients and rules must not take the pod of a job for a node")
                     .noneMatch(each -> other.getLabels().entrySet().containsAll(each.entrySet()));
@@ -149,9 +148,7 @@ final class ManifestRules {
 
     private void podsHaveNoPrivileges() {
         String account = manifest.only(V1ServiceAccount.class).getMetadata().getName();
-        Stream.concat(
-                        Stream.of(pod),
-                        manifest.all(V1Job.class).stream().map(job -> job.getSpec().getTemplate()))
+        Stream.concat(Stream.of(pod), manifest.commandPods().stream())
                 .map(V1PodTemplateSpec::getSpec)
                 .forEach(spec -> hasNoPrivileges(spec, account));
     }

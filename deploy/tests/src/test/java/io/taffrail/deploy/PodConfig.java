@@ -33,7 +33,16 @@ final class PodConfig {
     PodConfig(Manifest manifest) {
         nodes = manifest.only(V1StatefulSet.class);
         container = nodes.getSpec().getTemplate().getSpec().getContainers().get(0);
-        files = manifest.only(V1ConfigMap.class).getData();
+        files =
+                manifest.all(V1ConfigMap.class).stream()
+                        .filter(
+                                map ->
+                                        map.getMetadata()
+                                                .getName()
+                                                .equals(nodes.getMetadata().getName()))
+                        .findFirst()
+                        .orElseThrow()
+                        .getData();
     }
 
     /**

@@ -30,7 +30,7 @@ class LinksTest {
         List<String> files =
                 tree.files().stream().filter(file -> !file.contains("/src/test/")).toList();
 
-        assertThat(files).contains("bin/taffrail", "deploy/monitoring/alerts.yml");
+        assertThat(files).contains("bin/taffrail", "deploy/helm/taffrail/files/alerts.yml");
         assertThat(tree.missingPages(files)).isEmpty();
     }
 

@@ -172,6 +172,13 @@ class MonitoringIT {
         }
     }
 
+    /** Other programs have metrics of the same names. */
+    @Test
+    void theDashboardSelectsTheJobForMetricsOfJavaAndTheProcess() throws IOException {
+        assertThat(Files.readString(DASHBOARD))
+                .doesNotContainPattern("\\b(jvm|process)_\\w++(?!\\{job=)");
+    }
+
     /** A query with a misspelt label is valid, but returns nothing. */
     @Test
     void theDashboardAndTheAlertsUseLabelsThatExist() throws IOException {

@@ -1,0 +1,193 @@
+# Alert rules for Prometheus. They expect a scrape job whose name contains `taffrail`. It scrapes all nodes, every 30 s or more
+# often, and may add the label `cluster`.
+# summary: what happened. description: what that means. runbook: what to do. manual: the section with all steps.
+# Check them in deploy/monitoring:  promtool check rules alerts.yml && promtool test rules alerts-test.yml
+groups:
+  - name: taffrail
+    rules:
+      - alert: TaffrailClusterDown
+        expr: max by (cluster) (up{job=~".*taffrail.*"}) == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: No node of the cluster answers.
+          description: Clients can neither write nor read.
+          runbook: >-
+            Check the network between Prometheus and the nodes, and start the nodes that are down. The last lines of a node's log say
+            why it stopped.
+          manual: docs/operations.md#taffrailclusterdown
+
+      - alert: TaffrailTargetsMissing
+        expr: absent(up{job=~".*taffrail.*"})
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: Prometheus has no node to scrape.
+          description: All pods are gone or pending, or the scrape job is. No other alert can fire.
+          runbook: >-
+            Run `taffrail cluster health`. If it answers, repair the scrape job. Otherwise find out why the pods do not start.
+          manual: docs/operations.md#taffrailtargetsmissing
+
+      - alert: TaffrailBrokersFenced
+        expr: max by (cluster) (taffrail_controller_brokers_fenced) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} brokers count as dead."
+          description: They lead no partitions, and their replicas fall behind. A pod that is gone or pending causes no other alert of its own.
+          runbook: >-
+            `taffrail cluster health` names them. Start them. If one was removed on purpose, run `taffrail broker unregister ID`.
+          manual: docs/operations.md#taffrailbrokersfenced
+
+      - alert: TaffrailNodeDown
+        expr: up{job=~".*taffrail.*"} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Node {{ $labels.instance }} does not answer.
+          description: >-
+            Other nodes serve its partitions, except those with a single replica. If one more node fails, partitions may refuse writes.
+          runbook: >-
+            Start the node again. The last lines of its log say why it stopped. Do not stop another node until this one is ready.
+          manual: docs/operations.md#taffrailnodedown
+
+      - alert: TaffrailNodeNotReady
+        expr: taffrail_node_ready == 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Node {{ $labels.instance }} is running, but has not been ready for 15 minutes.
+          description: The node does not do all its work yet, and a rolling restart waits for it.
+          runbook: >-
+            Open http://{{ $labels.instance }}/readyz: it says what the node is waiting for.
+          manual: docs/operations.md#taffrailnodenotready
+
+      - alert: TaffrailNoActiveController
+        expr: count by (cluster) (taffrail_node_info) unless on (cluster) taffrail_controller_active == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: No controller is active.
+          description: >-
+            Clients can write and read for now. But if a broker fails, its partitions get no new leader, and topics cannot change.
+          runbook: >-
+            Start the controllers that are down: a majority of them must run. If a majority is running, check that they reach each
+            other's raft.listen address.
+          manual: docs/operations.md#taffrailnoactivecontroller
+
+      - alert: TaffrailPartitionsOffline
+        expr: max by (cluster) (taffrail_controller_partitions_offline) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions have no leader."
+          description: Clients can neither write nor read these partitions.
+          runbook: >-
+            The metric taffrail_partition_offline names the partitions. `taffrail topic describe TOPIC` shows their replicas: start the
+            brokers in the column ISR, or in ELR if ISR is empty.
+          manual: docs/operations.md#taffrailpartitionsoffline
+
+      - alert: TaffrailPartitionsUnderMinIsr
+        expr: max by (cluster) (taffrail_controller_partitions_under_min_isr) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions have too few replicas in sync."
+          description: They refuse writes with acks=all, which is the default. Clients can still read.
+          runbook: >-
+            Run `taffrail cluster health`, and start the brokers that are down. If all are running, the metric
+            taffrail_partition_under_min_isr names the partitions, and `taffrail topic describe TOPIC` shows which replicas lag. Look at
+            the disks and logs of their brokers.
+          manual: docs/operations.md#taffrailpartitionsunderminisr
+
+      - alert: TaffrailPartitionsUnderReplicated
+        expr: max by (cluster) (taffrail_controller_partitions_under_replicated) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} partitions have a replica that is not in sync, for 15 minutes."
+          description: Clients can write and read, but the cluster tolerates fewer failures.
+          runbook: >-
+            Run `taffrail cluster health`: it names the brokers that are down or catching up. Start a broker that is down. If it is lost
+            for good, run `taffrail broker decommission ID`, which copies its replicas to other brokers.
+          manual: docs/operations.md#taffrailpartitionsunderreplicated
+
+      - alert: TaffrailCommittedRecordsMissing
+        expr: max by (cluster) (taffrail_controller_partitions_contradicted) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The leaders of {{ $value }} partitions lack committed records that another replica has.
+          description: >-
+            The disk of a leader was probably set back to an earlier state, for example by restoring a snapshot. Consumers may miss
+            records.
+          runbook: >-
+            Do not delete any data. `taffrail cluster health` says how to choose the replica whose records are kept. `taffrail topic
+            describe TOPIC` shows the replicas.
+          manual: docs/operations.md#taffrailcommittedrecordsmissing
+
+      - alert: TaffrailReplicaFaulty
+        expr: taffrail_replicas_faulty > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} replicas on {{ $labels.instance }} are damaged or cannot be opened."
+          description: >-
+            The broker copies a damaged replica from its leader again. That has not succeeded for 10 minutes. Until then, the cluster
+            tolerates fewer failures.
+          runbook: >-
+            The node's log names the files and the reason. Check the disk. If it is failing, replace it, and run `taffrail cluster
+            replace-disk NODE`.
+          manual: docs/operations.md#taffrailreplicafaulty
+
+      - alert: TaffrailDiskNotWritable
+        expr: taffrail_disk_writable == 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} stores no more records: its disk is full or has failed."
+          description: Other brokers take over, as long as they have enough replicas in sync.
+          runbook: >-
+            `taffrail broker describe ID --bootstrap ITS_ADDRESS` shows the state of the disk and its free space. If it is full, enlarge it
+            or shorten the retention of large topics with `taffrail topic alter`. If it has failed, replace it, and run `taffrail cluster
+            replace-disk NODE`.
+          manual: docs/operations.md#taffraildisknotwritable
+
+      - alert: TaffrailDiskNearlyFull
+        expr: |
+          taffrail_disk_free_bytes - (taffrail_disk_reserve_bytes or taffrail_disk_free_bytes * 0)
+            < 0.1 * taffrail_disk_size_bytes
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full: {{ $value | humanize1024 }}B are left."
+          description: At 0 B, the broker accepts no more records.
+          runbook: >-
+            Enlarge the disk, shorten the retention of large topics with `taffrail topic alter`, or add a broker and run
+            `taffrail cluster reassign --balance`.
+          manual: docs/operations.md#taffraildisknearlyfull
+
+      - alert: TaffrailCertificateExpiresSoon
+        expr: taffrail_tls_certificate_expiry_seconds - time() < 14 * 24 * 3600
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of {{ $labels.instance }} expires within 14 days, or has expired.
+          description: After that, clients and other nodes cannot connect to the node.
+          runbook: >-
+            Replace the files of the certificate and its key. The node reads them without a restart. If it refuses them, its log says why.
+          manual: docs/operations.md#taffrailcertificateexpiressoon

@@ -1,0 +1,55 @@
+{{/* Labels of the objects that run commands. Takes the context and the component. The NetworkPolicy admits them, and no
+Service selects them. */}}
+{{- define "taffrail.commandLabels" -}}
+app.kubernetes.io/name: taffrail
+app.kubernetes.io/instance: {{ (index . 0).Release.Name }}
+app.kubernetes.io/component: {{ index . 1 }}
+{{ include "taffrail.release" (index . 0) }}
+{{- end }}
+
+{{/* Spec of a pod that runs commands. Takes a dict with root, the context; script, for sh; and optionally
+account, and files, the name of a ConfigMap for /etc/taffrail. */}}
+{{- define "taffrail.commandPod" -}}
+{{- $root := .root -}}
+{{- /* With `accept`, nodes that have not restarted yet serve no TLS, and the Secret may not exist. */ -}}
+{{- $tls := and (include "taffrail.tlsSecret" $root) (ne $root.Values.tls.mode "accept") -}}
+restartPolicy: Never
+automountServiceAccountToken: false
+serviceAccountName: {{ .account | default (include "taffrail.serviceAccount" $root) }}
+{{ include "taffrail.placement" $root }}
+containers:
+  - name: taffrail
+    image: {{ include "taffrail.image" $root }}
+    imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+    command:
+      - /bin/sh
+      - -ec
+      - |
+        {{- .script | trim | nindent 8 }}
+    env:
+      - name: TAFFRAIL_BOOTSTRAP
+        value: {{ include "taffrail.name" $root }}:9650
+      {{- if $tls }}{{ include "taffrail.tlsEnv" $root | nindent 6 }}{{ end }}
+    resources:
+      {{- ($root.Values.hooks).resources | default (dict "requests" (dict "cpu" "100m" "memory" "256Mi") "limits" (dict "memory" "512Mi")) | toYaml | nindent 6 }}
+    securityContext:
+      {{- include "taffrail.containerSecurity" $root | nindent 6 }}
+    volumeMounts:
+      - name: tmp
+        mountPath: /tmp
+      {{- if .files }}
+      - name: files
+        mountPath: /etc/taffrail
+        readOnly: true
+      {{- end }}
+      {{- if $tls }}{{ include "taffrail.tlsMount" $root | nindent 6 }}{{ end }}
+volumes:
+  - name: tmp
+    emptyDir: {}
+  {{- with .files }}
+  - name: files
+    configMap:
+      name: {{ . }}
+  {{- end }}
+  {{- if $tls }}{{ include "taffrail.tlsVolume" $root | nindent 2 }}{{ end }}
+{{- end }}

@@ -1,0 +1,52 @@
+{{- define "taffrail.applyScript" }}
+# Most upgrades change nothing here, and must not wait for their restarts.
+if changes=$(taffrail apply /etc/taffrail/apply.yaml --dry-run 2>/dev/null) && [ -z "$changes" ]; then
+  echo 'nothing to change'
+  exit
+fi
+# The number of brokers decides the default number of replicas.
+taffrail cluster health --wait=2m --brokers={{ .Values.replicas }}
+taffrail apply /etc/taffrail/apply.yaml
+{{- end }}
+{{- if .Values.apply }}
+{{- $name := printf "%s-apply" (include "taffrail.name" .) }}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "taffrail.commandLabels" (list . "apply") | nindent 4 }}
+data:
+  apply.yaml: |
+    {{- toYaml .Values.apply | nindent 4 }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}
+  labels:
+    {{- include "taffrail.commandLabels" (list . "apply") | nindent 4 }}
+  annotations:
+    helm.sh/hook: post-install,post-upgrade
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-output-log-policy: hook-failed,hook-succeeded
+spec:
+  # A rolling restart may take a broker away at any moment. But a mistake in the file stays.
+  backoffLimit: 3
+  podFailurePolicy:
+    rules:
+      - action: FailJob
+        onExitCodes:
+          operator: In
+          values: [2]
+  template:
+    metadata:
+      labels:
+        {{- include "taffrail.commandLabels" (list . "apply") | nindent 8 }}
+      {{- with (.Values.hooks).podAnnotations }}
+      annotations:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
+    spec:
+      {{- include "taffrail.commandPod" (dict "root" . "files" $name "script" (include "taffrail.applyScript" .)) | nindent 6 }}
+{{- end }}
