@@ -6,7 +6,6 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
-import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.workload.Anomaly;
@@ -23,10 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 
 /**
@@ -87,27 +83,11 @@ final class Workload implements AutoCloseable {
 
     /** Creates the topic and starts all clients, which fail if a retry takes longer than a time. */
     static Workload beginImpatient(ClusterProcesses cluster, NewTopic topic, Duration patience) {
-        return beginImpatient(
-                cluster.bootstrap(), id -> cluster.node(id).data(), topic, MANY, patience);
-    }
-
-    /**
-     * Creates the topic and starts all clients, which fail if a retry takes longer than a time.
-     *
-     * @param data returns the data directory of a node
-     * @param interval time between two records of a producer
-     */
-    static Workload beginImpatient(
-            String bootstrap,
-            IntFunction<Path> data,
-            NewTopic topic,
-            Duration interval,
-            Duration patience) {
         return new Workload(
-                data,
+                id -> cluster.node(id).data(),
                 topic,
-                interval,
-                ClientSettings.of(bootstrap)
+                MANY,
+                ClientSettings.of(cluster.bootstrap())
                         .withConnectTimeout(patience)
                         .withRequestTimeout(patience),
                 ProducerSettings.defaults().withDeliveryTimeout(patience));
@@ -145,21 +125,6 @@ final class Workload implements AutoCloseable {
                             + "; failures: "
                             + failures());
         }
-    }
-
-    /** Waits until a broker leads a partition, and returns its number. */
-    int awaitPartitionLedBy(int broker) throws Exception {
-        AtomicReference<Optional<PartitionDescription>> led = new AtomicReference<>();
-        Deadline.await(
-                "broker " + broker + " leads a partition of " + name(),
-                () -> {
-                    led.set(
-                            current().partitions().stream()
-                                    .filter(each -> each.leaderId().equals(OptionalInt.of(broker)))
-                                    .findFirst());
-                    return led.get().isPresent();
-                });
-        return led.get().orElseThrow().partition();
     }
 
     /** Returns the errors of all records that producers failed to send. */

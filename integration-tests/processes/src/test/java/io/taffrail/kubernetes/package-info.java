@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** The chart and its manual on a real Kubernetes. See docs/testing.md. */
+package io.taffrail.kubernetes;
