@@ -41,6 +41,7 @@ class CertificatesIT {
     private static Issued authority;
     private static Issued outside;
     private static Instant firstExpiry;
+    private static double firstExpiryMetric; // read before a test renews the certificate
     private static Credentials administrator;
     private static HostPort raft;
     private static NodeProcess node;
@@ -78,6 +79,7 @@ class CertificatesIT {
                                 "security.nodes=cert:node",
                                 "security.administrators=cert:admin",
                                 "raft.listen=" + raft));
+        firstExpiryMetric = node.metric("taffrail_tls_certificate_expiry_seconds");
     }
 
     @AfterAll
@@ -101,9 +103,8 @@ class CertificatesIT {
     }
 
     @Test
-    void theMetricHasTheExpiryOfAnIntermediateCa() throws IOException {
-        assertThat(node.metric("taffrail_tls_certificate_expiry_seconds"))
-                .isEqualTo((double) firstExpiry.getEpochSecond());
+    void theMetricHasTheExpiryOfAnIntermediateCa() {
+        assertThat(firstExpiryMetric).isEqualTo((double) firstExpiry.getEpochSecond());
     }
 
     /** The broker registers through the API port, so it has seen the node's certificate there. */
