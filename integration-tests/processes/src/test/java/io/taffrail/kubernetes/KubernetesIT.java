@@ -263,7 +263,7 @@ class KubernetesIT {
         assertThat(terminal.kubectl("exec taffrail-0 -- jcmd 1 VM.dynlibs"))
                 .contains("/opt/taffrail/native/libnetty_tcnative");
         assertThat(follow(kubernetes, "helm test")).contains("hello");
-        assertThat(withToken("shop --audience=other", "topic list")).contains("audience");
+        assertThat(withToken("shop --audience=other", "topic list")).contains("aud claim");
         assertThat(withToken("default --audience=taffrail", "produce shop --message=x"))
                 .contains("permission");
         terminal.refused(
