@@ -3,6 +3,7 @@ package io.taffrail.controller;
 
 import io.grpc.BindableService;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.api.v1.TransferControllerLeadershipRequest;
 import io.taffrail.controller.membership.Formation;
 import io.taffrail.controller.membership.Formation.Stage;
 import io.taffrail.controller.membership.Forming;
@@ -30,6 +31,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -42,6 +44,7 @@ import org.slf4j.LoggerFactory;
 public final class ControllerNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerNode.class);
     private static final Duration PROBE_AT_MOST = Duration.ofMillis(300);
+    private static final long HAND_OVER_SECONDS = 3;
     private static final long UPKEEP_MILLIS = 500;
     private static final int COMMIT_TIMEOUTS = 10; // twice Ratis's wait after lost contact
 
@@ -52,6 +55,7 @@ public final class ControllerNode implements AutoCloseable {
     private final OwnIntroduction own;
     private final RaftDirectory directory;
     private final Forming forming;
+    private final QuorumChanges groupChanges;
     private final List<BindableService> services;
     private volatile Optional<ControllerMetrics> metrics = Optional.empty();
     private volatile Optional<Member> member = Optional.empty();
@@ -87,17 +91,15 @@ public final class ControllerNode implements AutoCloseable {
                         environment.clock(),
                         threads.starter(),
                         new WhenFormed());
-        services = new ArrayList<>(controller.services());
-        services.add(
-                new QuorumServiceImpl(
-                        own,
+        groupChanges =
+                new QuorumChanges(
                         controller.quorum(),
-                        new QuorumChanges(
-                                controller.quorum(),
-                                this::changes,
-                                environment.connections(),
-                                PortProbe.tcp(PROBE_AT_MOST),
-                                settings.nodeId())));
+                        this::changes,
+                        environment.connections(),
+                        PortProbe.tcp(PROBE_AT_MOST),
+                        settings.nodeId());
+        services = new ArrayList<>(controller.services());
+        services.add(new QuorumServiceImpl(own, controller.quorum(), groupChanges));
     }
 
     /**
@@ -394,6 +396,22 @@ public final class ControllerNode implements AutoCloseable {
 
     private void showMembers(List<QuorumMember> members) {
         metrics.ifPresent(each -> each.members(members));
+    }
+
+    /**
+     * Makes another controller the active one before this one stops (P11). Otherwise the others
+     * would need an election, and might learn of the last decisions only after it. Completes with
+     * whether another one has taken over, and never fails.
+     */
+    public CompletableFuture<Boolean> handOver() {
+        if (!active()) {
+            return CompletableFuture.completedFuture(false);
+        }
+        return CompletableFuture.completedFuture(
+                        TransferControllerLeadershipRequest.getDefaultInstance())
+                .thenCompose(groupChanges::transfer)
+                .handle((done, failure) -> failure == null || !active())
+                .completeOnTimeout(false, HAND_OVER_SECONDS, TimeUnit.SECONDS);
     }
 
     @Override

@@ -44,6 +44,7 @@ public final class Broker implements AutoCloseable {
      */
     private static final Duration FINISH_WRITES = Duration.ofSeconds(1);
 
+    private static final Duration REACH_CONTROLLER = Duration.ofSeconds(3);
     private static final Duration HAND_OVER = Duration.ofSeconds(10); // P11
 
     private final BrokerSetting setting;
@@ -126,6 +127,13 @@ public final class Broker implements AutoCloseable {
                         1000,
                         TimeUnit.MILLISECONDS);
         membership.join();
+    }
+
+    /**
+     * Completes when the active controller has answered this broker, or after a while. Never fails.
+     */
+    public CompletableFuture<?> reachController() {
+        return links.cluster().catchUp(REACH_CONTROLLER);
     }
 
     /**

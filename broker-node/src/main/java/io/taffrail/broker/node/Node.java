@@ -346,9 +346,13 @@ public final class Node implements AutoCloseable {
      * another node does not answer.
      */
     public void stop() {
+        boolean newController = controller.map(each -> each.handOver().join()).orElse(false);
         broker.ifPresent(
                 each -> {
                     api.setServing(false);
+                    if (newController) {
+                        each.reachController().join(); // before writes pause for its decision
+                    }
                     each.handOver().join();
                     api.close();
                     each.closeLogs().join();

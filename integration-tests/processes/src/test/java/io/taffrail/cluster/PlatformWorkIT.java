@@ -75,6 +75,20 @@ class PlatformWorkIT {
     }
 
     @Test
+    void theActiveControllerHandsOverBeforeItsBrokerDoes() throws Exception {
+        run("cluster transfer-controller 2").requireDone();
+        Deadline.await(
+                "node 2 is active",
+                () -> cluster.node(2).process().metric("taffrail_controller_active") == 1);
+        int logged = cluster.node(2).process().log().length();
+
+        assertThat(cluster.node(2).terminate()).isZero();
+
+        assertThat(cluster.node(2).process().log().substring(logged))
+                .containsSubsequence("transferring leadership to", "stopping: handing over");
+    }
+
+    @Test
     void applyMakesTheDifferenceOnceAndDeletesNothing() throws Exception {
         run("topic create old --partitions 1 --replication-factor 1 --config segment.ms=5h")
                 .requireDone();

@@ -231,7 +231,9 @@ public final class QuorumChanges {
                         });
     }
 
-    CompletableFuture<ChangeQuorumResponse> transfer(TransferControllerLeadershipRequest request) {
+    /** Makes another controller the active one. Throws if none can take over. */
+    public CompletableFuture<ChangeQuorumResponse> transfer(
+            TransferControllerLeadershipRequest request) {
         Optional<Integer> nodeId =
                 request.hasNodeId() ? Optional.of(request.getNodeId()) : Optional.empty();
         GroupPlan plan = plan();
