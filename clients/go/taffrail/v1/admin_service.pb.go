@@ -839,13 +839,14 @@ func (x *DeleteTopicResponse) GetTopicId() string {
 }
 
 type ListTopicsRequest struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	PageSize        int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken       string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	NamePrefix      string                 `protobuf:"bytes,3,opt,name=name_prefix,json=namePrefix,proto3" json:"name_prefix,omitempty"`
-	IncludeInternal bool                   `protobuf:"varint,4,opt,name=include_internal,json=includeInternal,proto3" json:"include_internal,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	PageSize          int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken         string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	NamePrefix        string                 `protobuf:"bytes,3,opt,name=name_prefix,json=namePrefix,proto3" json:"name_prefix,omitempty"`
+	IncludeInternal   bool                   `protobuf:"varint,4,opt,name=include_internal,json=includeInternal,proto3" json:"include_internal,omitempty"`
+	IncludeStatistics bool                   `protobuf:"varint,5,opt,name=include_statistics,json=includeStatistics,proto3" json:"include_statistics,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *ListTopicsRequest) Reset() {
@@ -902,6 +903,13 @@ func (x *ListTopicsRequest) GetNamePrefix() string {
 func (x *ListTopicsRequest) GetIncludeInternal() bool {
 	if x != nil {
 		return x.IncludeInternal
+	}
+	return false
+}
+
+func (x *ListTopicsRequest) GetIncludeStatistics() bool {
+	if x != nil {
+		return x.IncludeStatistics
 	}
 	return false
 }
@@ -965,6 +973,7 @@ type TopicSummary struct {
 	PartitionCount    int32                  `protobuf:"varint,3,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
 	ReplicationFactor int32                  `protobuf:"varint,4,opt,name=replication_factor,json=replicationFactor,proto3" json:"replication_factor,omitempty"`
 	Internal          bool                   `protobuf:"varint,5,opt,name=internal,proto3" json:"internal,omitempty"`
+	Statistics        *TopicStatistics       `protobuf:"bytes,6,opt,name=statistics,proto3" json:"statistics,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1034,6 +1043,121 @@ func (x *TopicSummary) GetInternal() bool {
 	return false
 }
 
+func (x *TopicSummary) GetStatistics() *TopicStatistics {
+	if x != nil {
+		return x.Statistics
+	}
+	return nil
+}
+
+type TopicStatistics struct {
+	state                         protoimpl.MessageState `protogen:"open.v1"`
+	ReportedPartitionCount        int32                  `protobuf:"varint,1,opt,name=reported_partition_count,json=reportedPartitionCount,proto3" json:"reported_partition_count,omitempty"`
+	UnderReplicatedPartitionCount int32                  `protobuf:"varint,2,opt,name=under_replicated_partition_count,json=underReplicatedPartitionCount,proto3" json:"under_replicated_partition_count,omitempty"`
+	LeaderlessPartitionCount      int32                  `protobuf:"varint,3,opt,name=leaderless_partition_count,json=leaderlessPartitionCount,proto3" json:"leaderless_partition_count,omitempty"`
+	SizeBytes                     int64                  `protobuf:"varint,4,opt,name=size_bytes,json=sizeBytes,proto3" json:"size_bytes,omitempty"`
+	OffsetCount                   int64                  `protobuf:"varint,5,opt,name=offset_count,json=offsetCount,proto3" json:"offset_count,omitempty"`
+	AppendedRecords               int64                  `protobuf:"varint,6,opt,name=appended_records,json=appendedRecords,proto3" json:"appended_records,omitempty"`
+	ReceivedBytes                 int64                  `protobuf:"varint,7,opt,name=received_bytes,json=receivedBytes,proto3" json:"received_bytes,omitempty"`
+	ServedBytes                   int64                  `protobuf:"varint,8,opt,name=served_bytes,json=servedBytes,proto3" json:"served_bytes,omitempty"`
+	CounterEpoch                  int64                  `protobuf:"varint,9,opt,name=counter_epoch,json=counterEpoch,proto3" json:"counter_epoch,omitempty"`
+	unknownFields                 protoimpl.UnknownFields
+	sizeCache                     protoimpl.SizeCache
+}
+
+func (x *TopicStatistics) Reset() {
+	*x = TopicStatistics{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicStatistics) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicStatistics) ProtoMessage() {}
+
+func (x *TopicStatistics) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicStatistics.ProtoReflect.Descriptor instead.
+func (*TopicStatistics) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *TopicStatistics) GetReportedPartitionCount() int32 {
+	if x != nil {
+		return x.ReportedPartitionCount
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetUnderReplicatedPartitionCount() int32 {
+	if x != nil {
+		return x.UnderReplicatedPartitionCount
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetLeaderlessPartitionCount() int32 {
+	if x != nil {
+		return x.LeaderlessPartitionCount
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetSizeBytes() int64 {
+	if x != nil {
+		return x.SizeBytes
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetOffsetCount() int64 {
+	if x != nil {
+		return x.OffsetCount
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetAppendedRecords() int64 {
+	if x != nil {
+		return x.AppendedRecords
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetReceivedBytes() int64 {
+	if x != nil {
+		return x.ReceivedBytes
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetServedBytes() int64 {
+	if x != nil {
+		return x.ServedBytes
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetCounterEpoch() int64 {
+	if x != nil {
+		return x.CounterEpoch
+	}
+	return 0
+}
+
 type DescribeTopicRequest struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Topic           string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -1047,7 +1171,7 @@ type DescribeTopicRequest struct {
 
 func (x *DescribeTopicRequest) Reset() {
 	*x = DescribeTopicRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[8]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1059,7 +1183,7 @@ func (x *DescribeTopicRequest) String() string {
 func (*DescribeTopicRequest) ProtoMessage() {}
 
 func (x *DescribeTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[8]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1072,7 +1196,7 @@ func (x *DescribeTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTopicRequest.ProtoReflect.Descriptor instead.
 func (*DescribeTopicRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{8}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *DescribeTopicRequest) GetTopic() string {
@@ -1120,7 +1244,7 @@ type DescribeTopicResponse struct {
 
 func (x *DescribeTopicResponse) Reset() {
 	*x = DescribeTopicResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[9]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1132,7 +1256,7 @@ func (x *DescribeTopicResponse) String() string {
 func (*DescribeTopicResponse) ProtoMessage() {}
 
 func (x *DescribeTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[9]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1145,7 +1269,7 @@ func (x *DescribeTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeTopicResponse.ProtoReflect.Descriptor instead.
 func (*DescribeTopicResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{9}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *DescribeTopicResponse) GetTopic() *TopicDescription {
@@ -1178,7 +1302,7 @@ type TopicDescription struct {
 
 func (x *TopicDescription) Reset() {
 	*x = TopicDescription{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[10]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1190,7 +1314,7 @@ func (x *TopicDescription) String() string {
 func (*TopicDescription) ProtoMessage() {}
 
 func (x *TopicDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[10]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1203,7 +1327,7 @@ func (x *TopicDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicDescription.ProtoReflect.Descriptor instead.
 func (*TopicDescription) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{10}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *TopicDescription) GetTopic() string {
@@ -1276,7 +1400,7 @@ type ConfigEntry struct {
 
 func (x *ConfigEntry) Reset() {
 	*x = ConfigEntry{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[11]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1288,7 +1412,7 @@ func (x *ConfigEntry) String() string {
 func (*ConfigEntry) ProtoMessage() {}
 
 func (x *ConfigEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[11]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1301,7 +1425,7 @@ func (x *ConfigEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfigEntry.ProtoReflect.Descriptor instead.
 func (*ConfigEntry) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{11}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *ConfigEntry) GetName() string {
@@ -1367,7 +1491,7 @@ type PartitionDescription struct {
 
 func (x *PartitionDescription) Reset() {
 	*x = PartitionDescription{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[12]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1379,7 +1503,7 @@ func (x *PartitionDescription) String() string {
 func (*PartitionDescription) ProtoMessage() {}
 
 func (x *PartitionDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[12]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1392,7 +1516,7 @@ func (x *PartitionDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionDescription.ProtoReflect.Descriptor instead.
 func (*PartitionDescription) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{12}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *PartitionDescription) GetPartition() int32 {
@@ -1497,7 +1621,7 @@ type PartitionOffsets struct {
 
 func (x *PartitionOffsets) Reset() {
 	*x = PartitionOffsets{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[13]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1509,7 +1633,7 @@ func (x *PartitionOffsets) String() string {
 func (*PartitionOffsets) ProtoMessage() {}
 
 func (x *PartitionOffsets) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[13]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1522,7 +1646,7 @@ func (x *PartitionOffsets) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionOffsets.ProtoReflect.Descriptor instead.
 func (*PartitionOffsets) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{13}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PartitionOffsets) GetLogStartOffset() int64 {
@@ -1558,7 +1682,7 @@ type ReplicaDescription struct {
 
 func (x *ReplicaDescription) Reset() {
 	*x = ReplicaDescription{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[14]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1570,7 +1694,7 @@ func (x *ReplicaDescription) String() string {
 func (*ReplicaDescription) ProtoMessage() {}
 
 func (x *ReplicaDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[14]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1583,7 +1707,7 @@ func (x *ReplicaDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaDescription.ProtoReflect.Descriptor instead.
 func (*ReplicaDescription) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{14}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ReplicaDescription) GetBrokerId() int32 {
@@ -1626,7 +1750,7 @@ type ReplicaProgress struct {
 
 func (x *ReplicaProgress) Reset() {
 	*x = ReplicaProgress{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[15]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1762,7 @@ func (x *ReplicaProgress) String() string {
 func (*ReplicaProgress) ProtoMessage() {}
 
 func (x *ReplicaProgress) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[15]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1775,7 @@ func (x *ReplicaProgress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplicaProgress.ProtoReflect.Descriptor instead.
 func (*ReplicaProgress) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{15}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReplicaProgress) GetAcknowledgedOffset() int64 {
@@ -1695,7 +1819,7 @@ type AlterTopicConfigRequest struct {
 
 func (x *AlterTopicConfigRequest) Reset() {
 	*x = AlterTopicConfigRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[16]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1707,7 +1831,7 @@ func (x *AlterTopicConfigRequest) String() string {
 func (*AlterTopicConfigRequest) ProtoMessage() {}
 
 func (x *AlterTopicConfigRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[16]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1720,7 +1844,7 @@ func (x *AlterTopicConfigRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicConfigRequest.ProtoReflect.Descriptor instead.
 func (*AlterTopicConfigRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{16}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AlterTopicConfigRequest) GetTopic() string {
@@ -1767,7 +1891,7 @@ type AlterTopicConfigResponse struct {
 
 func (x *AlterTopicConfigResponse) Reset() {
 	*x = AlterTopicConfigResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[17]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1779,7 +1903,7 @@ func (x *AlterTopicConfigResponse) String() string {
 func (*AlterTopicConfigResponse) ProtoMessage() {}
 
 func (x *AlterTopicConfigResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[17]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +1916,7 @@ func (x *AlterTopicConfigResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterTopicConfigResponse.ProtoReflect.Descriptor instead.
 func (*AlterTopicConfigResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{17}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *AlterTopicConfigResponse) GetConfigs() []*ConfigEntry {
@@ -1815,7 +1939,7 @@ type CreatePartitionsRequest struct {
 
 func (x *CreatePartitionsRequest) Reset() {
 	*x = CreatePartitionsRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[18]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1827,7 +1951,7 @@ func (x *CreatePartitionsRequest) String() string {
 func (*CreatePartitionsRequest) ProtoMessage() {}
 
 func (x *CreatePartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[18]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1840,7 +1964,7 @@ func (x *CreatePartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePartitionsRequest.ProtoReflect.Descriptor instead.
 func (*CreatePartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{18}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CreatePartitionsRequest) GetTopic() string {
@@ -1887,7 +2011,7 @@ type CreatePartitionsResponse struct {
 
 func (x *CreatePartitionsResponse) Reset() {
 	*x = CreatePartitionsResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[19]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1899,7 +2023,7 @@ func (x *CreatePartitionsResponse) String() string {
 func (*CreatePartitionsResponse) ProtoMessage() {}
 
 func (x *CreatePartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[19]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1912,7 +2036,7 @@ func (x *CreatePartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreatePartitionsResponse.ProtoReflect.Descriptor instead.
 func (*CreatePartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{19}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreatePartitionsResponse) GetPartitions() []*PartitionDescription {
@@ -1933,7 +2057,7 @@ type PartitionRef struct {
 
 func (x *PartitionRef) Reset() {
 	*x = PartitionRef{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[20]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1945,7 +2069,7 @@ func (x *PartitionRef) String() string {
 func (*PartitionRef) ProtoMessage() {}
 
 func (x *PartitionRef) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[20]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1958,7 +2082,7 @@ func (x *PartitionRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionRef.ProtoReflect.Descriptor instead.
 func (*PartitionRef) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{20}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PartitionRef) GetTopic() string {
@@ -1992,7 +2116,7 @@ type DeleteRecordsRequest struct {
 
 func (x *DeleteRecordsRequest) Reset() {
 	*x = DeleteRecordsRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[21]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2004,7 +2128,7 @@ func (x *DeleteRecordsRequest) String() string {
 func (*DeleteRecordsRequest) ProtoMessage() {}
 
 func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[21]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2017,7 +2141,7 @@ func (x *DeleteRecordsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsRequest.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{21}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteRecordsRequest) GetTargets() []*DeleteRecordsTarget {
@@ -2044,7 +2168,7 @@ type DeleteRecordsTarget struct {
 
 func (x *DeleteRecordsTarget) Reset() {
 	*x = DeleteRecordsTarget{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[22]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2180,7 @@ func (x *DeleteRecordsTarget) String() string {
 func (*DeleteRecordsTarget) ProtoMessage() {}
 
 func (x *DeleteRecordsTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[22]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2193,7 @@ func (x *DeleteRecordsTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsTarget.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsTarget) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{22}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteRecordsTarget) GetPartition() *PartitionRef {
@@ -2095,7 +2219,7 @@ type DeleteRecordsResponse struct {
 
 func (x *DeleteRecordsResponse) Reset() {
 	*x = DeleteRecordsResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2107,7 +2231,7 @@ func (x *DeleteRecordsResponse) String() string {
 func (*DeleteRecordsResponse) ProtoMessage() {}
 
 func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2120,7 +2244,7 @@ func (x *DeleteRecordsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsResponse.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{23}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *DeleteRecordsResponse) GetResults() []*DeleteRecordsResult {
@@ -2141,7 +2265,7 @@ type DeleteRecordsResult struct {
 
 func (x *DeleteRecordsResult) Reset() {
 	*x = DeleteRecordsResult{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[24]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2153,7 +2277,7 @@ func (x *DeleteRecordsResult) String() string {
 func (*DeleteRecordsResult) ProtoMessage() {}
 
 func (x *DeleteRecordsResult) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[24]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2166,7 +2290,7 @@ func (x *DeleteRecordsResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteRecordsResult.ProtoReflect.Descriptor instead.
 func (*DeleteRecordsResult) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{24}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteRecordsResult) GetPartition() *PartitionRef {
@@ -2191,14 +2315,15 @@ func (x *DeleteRecordsResult) GetError() *status.Status {
 }
 
 type DescribeClusterRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	IncludeVerdict bool                   `protobuf:"varint,1,opt,name=include_verdict,json=includeVerdict,proto3" json:"include_verdict,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *DescribeClusterRequest) Reset() {
 	*x = DescribeClusterRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[25]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2210,7 +2335,7 @@ func (x *DescribeClusterRequest) String() string {
 func (*DescribeClusterRequest) ProtoMessage() {}
 
 func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[25]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2223,7 +2348,14 @@ func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterRequest.ProtoReflect.Descriptor instead.
 func (*DescribeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{25}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *DescribeClusterRequest) GetIncludeVerdict() bool {
+	if x != nil {
+		return x.IncludeVerdict
+	}
+	return false
 }
 
 type DescribeClusterResponse struct {
@@ -2236,13 +2368,14 @@ type DescribeClusterResponse struct {
 	MaxFeatureLevel    int32                  `protobuf:"varint,6,opt,name=max_feature_level,json=maxFeatureLevel,proto3" json:"max_feature_level,omitempty"`
 	Brokers            []*BrokerSummary       `protobuf:"bytes,7,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	Health             *ClusterHealth         `protobuf:"bytes,8,opt,name=health,proto3" json:"health,omitempty"`
+	Verdict            *HealthVerdict         `protobuf:"bytes,9,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
 
 func (x *DescribeClusterResponse) Reset() {
 	*x = DescribeClusterResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[26]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2254,7 +2387,7 @@ func (x *DescribeClusterResponse) String() string {
 func (*DescribeClusterResponse) ProtoMessage() {}
 
 func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[26]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2267,7 +2400,7 @@ func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterResponse.ProtoReflect.Descriptor instead.
 func (*DescribeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{26}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DescribeClusterResponse) GetClusterId() string {
@@ -2326,6 +2459,117 @@ func (x *DescribeClusterResponse) GetHealth() *ClusterHealth {
 	return nil
 }
 
+func (x *DescribeClusterResponse) GetVerdict() *HealthVerdict {
+	if x != nil {
+		return x.Verdict
+	}
+	return nil
+}
+
+type HealthVerdict struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Healthy       bool                   `protobuf:"varint,1,opt,name=healthy,proto3" json:"healthy,omitempty"`
+	Problems      []*HealthProblem       `protobuf:"bytes,2,rep,name=problems,proto3" json:"problems,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HealthVerdict) Reset() {
+	*x = HealthVerdict{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HealthVerdict) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HealthVerdict) ProtoMessage() {}
+
+func (x *HealthVerdict) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HealthVerdict.ProtoReflect.Descriptor instead.
+func (*HealthVerdict) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *HealthVerdict) GetHealthy() bool {
+	if x != nil {
+		return x.Healthy
+	}
+	return false
+}
+
+func (x *HealthVerdict) GetProblems() []*HealthProblem {
+	if x != nil {
+		return x.Problems
+	}
+	return nil
+}
+
+type HealthProblem struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Summary       string                 `protobuf:"bytes,1,opt,name=summary,proto3" json:"summary,omitempty"`
+	Advice        string                 `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HealthProblem) Reset() {
+	*x = HealthProblem{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HealthProblem) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HealthProblem) ProtoMessage() {}
+
+func (x *HealthProblem) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HealthProblem.ProtoReflect.Descriptor instead.
+func (*HealthProblem) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *HealthProblem) GetSummary() string {
+	if x != nil {
+		return x.Summary
+	}
+	return ""
+}
+
+func (x *HealthProblem) GetAdvice() string {
+	if x != nil {
+		return x.Advice
+	}
+	return ""
+}
+
 type BrokerSummary struct {
 	state                 protoimpl.MessageState `protogen:"open.v1"`
 	BrokerId              int32                  `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
@@ -2345,7 +2589,7 @@ type BrokerSummary struct {
 
 func (x *BrokerSummary) Reset() {
 	*x = BrokerSummary{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[27]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2601,7 @@ func (x *BrokerSummary) String() string {
 func (*BrokerSummary) ProtoMessage() {}
 
 func (x *BrokerSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[27]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2614,7 @@ func (x *BrokerSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerSummary.ProtoReflect.Descriptor instead.
 func (*BrokerSummary) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{27}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *BrokerSummary) GetBrokerId() int32 {
@@ -2466,7 +2710,7 @@ type ClusterHealth struct {
 
 func (x *ClusterHealth) Reset() {
 	*x = ClusterHealth{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[28]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2478,7 +2722,7 @@ func (x *ClusterHealth) String() string {
 func (*ClusterHealth) ProtoMessage() {}
 
 func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[28]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2491,7 +2735,7 @@ func (x *ClusterHealth) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterHealth.ProtoReflect.Descriptor instead.
 func (*ClusterHealth) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{28}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ClusterHealth) GetTopicCount() int32 {
@@ -2558,7 +2802,7 @@ type DescribeQuorumRequest struct {
 
 func (x *DescribeQuorumRequest) Reset() {
 	*x = DescribeQuorumRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[29]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2570,7 +2814,7 @@ func (x *DescribeQuorumRequest) String() string {
 func (*DescribeQuorumRequest) ProtoMessage() {}
 
 func (x *DescribeQuorumRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[29]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2583,7 +2827,7 @@ func (x *DescribeQuorumRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQuorumRequest.ProtoReflect.Descriptor instead.
 func (*DescribeQuorumRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{29}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{32}
 }
 
 type DescribeQuorumResponse struct {
@@ -2604,7 +2848,7 @@ type DescribeQuorumResponse struct {
 
 func (x *DescribeQuorumResponse) Reset() {
 	*x = DescribeQuorumResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[30]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2616,7 +2860,7 @@ func (x *DescribeQuorumResponse) String() string {
 func (*DescribeQuorumResponse) ProtoMessage() {}
 
 func (x *DescribeQuorumResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[30]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2629,7 +2873,7 @@ func (x *DescribeQuorumResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeQuorumResponse.ProtoReflect.Descriptor instead.
 func (*DescribeQuorumResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{30}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DescribeQuorumResponse) GetTerm() int64 {
@@ -2714,7 +2958,7 @@ type SharedNodeId struct {
 
 func (x *SharedNodeId) Reset() {
 	*x = SharedNodeId{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[31]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2726,7 +2970,7 @@ func (x *SharedNodeId) String() string {
 func (*SharedNodeId) ProtoMessage() {}
 
 func (x *SharedNodeId) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[31]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2739,7 +2983,7 @@ func (x *SharedNodeId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SharedNodeId.ProtoReflect.Descriptor instead.
 func (*SharedNodeId) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{31}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SharedNodeId) GetNodeId() int32 {
@@ -2786,7 +3030,7 @@ type QuorumPeer struct {
 
 func (x *QuorumPeer) Reset() {
 	*x = QuorumPeer{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[32]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2798,7 +3042,7 @@ func (x *QuorumPeer) String() string {
 func (*QuorumPeer) ProtoMessage() {}
 
 func (x *QuorumPeer) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[32]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2811,7 +3055,7 @@ func (x *QuorumPeer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QuorumPeer.ProtoReflect.Descriptor instead.
 func (*QuorumPeer) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{32}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *QuorumPeer) GetNodeId() int32 {
@@ -2871,15 +3115,16 @@ func (x *QuorumPeer) GetSinceLastContact() *durationpb.Duration {
 }
 
 type DescribeBrokerRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	BrokerId      int32                  `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	BrokerId        int32                  `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	IncludeSettings bool                   `protobuf:"varint,2,opt,name=include_settings,json=includeSettings,proto3" json:"include_settings,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DescribeBrokerRequest) Reset() {
 	*x = DescribeBrokerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[33]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +3136,7 @@ func (x *DescribeBrokerRequest) String() string {
 func (*DescribeBrokerRequest) ProtoMessage() {}
 
 func (x *DescribeBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[33]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +3149,7 @@ func (x *DescribeBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DescribeBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{33}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *DescribeBrokerRequest) GetBrokerId() int32 {
@@ -2912,6 +3157,13 @@ func (x *DescribeBrokerRequest) GetBrokerId() int32 {
 		return x.BrokerId
 	}
 	return 0
+}
+
+func (x *DescribeBrokerRequest) GetIncludeSettings() bool {
+	if x != nil {
+		return x.IncludeSettings
+	}
+	return false
 }
 
 type DescribeBrokerResponse struct {
@@ -2923,7 +3175,7 @@ type DescribeBrokerResponse struct {
 
 func (x *DescribeBrokerResponse) Reset() {
 	*x = DescribeBrokerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[34]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2935,7 +3187,7 @@ func (x *DescribeBrokerResponse) String() string {
 func (*DescribeBrokerResponse) ProtoMessage() {}
 
 func (x *DescribeBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[34]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2948,7 +3200,7 @@ func (x *DescribeBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DescribeBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{34}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *DescribeBrokerResponse) GetBroker() *BrokerDescription {
@@ -2971,13 +3223,14 @@ type BrokerDescription struct {
 	ReplicaCount    int32                   `protobuf:"varint,9,opt,name=replica_count,json=replicaCount,proto3" json:"replica_count,omitempty"`
 	LeaderCount     int32                   `protobuf:"varint,10,opt,name=leader_count,json=leaderCount,proto3" json:"leader_count,omitempty"`
 	AppliedVersion  *MetadataVersion        `protobuf:"bytes,11,opt,name=applied_version,json=appliedVersion,proto3" json:"applied_version,omitempty"`
+	Settings        []*BrokerSetting        `protobuf:"bytes,12,rep,name=settings,proto3" json:"settings,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
 
 func (x *BrokerDescription) Reset() {
 	*x = BrokerDescription{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[35]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2989,7 +3242,7 @@ func (x *BrokerDescription) String() string {
 func (*BrokerDescription) ProtoMessage() {}
 
 func (x *BrokerDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[35]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3002,7 +3255,7 @@ func (x *BrokerDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerDescription.ProtoReflect.Descriptor instead.
 func (*BrokerDescription) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{35}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *BrokerDescription) GetSummary() *BrokerSummary {
@@ -3082,6 +3335,81 @@ func (x *BrokerDescription) GetAppliedVersion() *MetadataVersion {
 	return nil
 }
 
+func (x *BrokerDescription) GetSettings() []*BrokerSetting {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+type BrokerSetting struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Value         string                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	Source        string                 `protobuf:"bytes,3,opt,name=source,proto3" json:"source,omitempty"`
+	Documentation string                 `protobuf:"bytes,4,opt,name=documentation,proto3" json:"documentation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrokerSetting) Reset() {
+	*x = BrokerSetting{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrokerSetting) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrokerSetting) ProtoMessage() {}
+
+func (x *BrokerSetting) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrokerSetting.ProtoReflect.Descriptor instead.
+func (*BrokerSetting) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *BrokerSetting) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *BrokerSetting) GetValue() string {
+	if x != nil {
+		return x.Value
+	}
+	return ""
+}
+
+func (x *BrokerSetting) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *BrokerSetting) GetDocumentation() string {
+	if x != nil {
+		return x.Documentation
+	}
+	return ""
+}
+
 type BrokerEndpoint struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          EndpointKind           `protobuf:"varint,1,opt,name=kind,proto3,enum=taffrail.v1.EndpointKind" json:"kind,omitempty"`
@@ -3092,7 +3420,7 @@ type BrokerEndpoint struct {
 
 func (x *BrokerEndpoint) Reset() {
 	*x = BrokerEndpoint{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[36]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3104,7 +3432,7 @@ func (x *BrokerEndpoint) String() string {
 func (*BrokerEndpoint) ProtoMessage() {}
 
 func (x *BrokerEndpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[36]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3117,7 +3445,7 @@ func (x *BrokerEndpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerEndpoint.ProtoReflect.Descriptor instead.
 func (*BrokerEndpoint) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{36}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *BrokerEndpoint) GetKind() EndpointKind {
@@ -3150,7 +3478,7 @@ type DirectoryDescription struct {
 
 func (x *DirectoryDescription) Reset() {
 	*x = DirectoryDescription{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[37]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3162,7 +3490,7 @@ func (x *DirectoryDescription) String() string {
 func (*DirectoryDescription) ProtoMessage() {}
 
 func (x *DirectoryDescription) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[37]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3175,7 +3503,7 @@ func (x *DirectoryDescription) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DirectoryDescription.ProtoReflect.Descriptor instead.
 func (*DirectoryDescription) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{37}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DirectoryDescription) GetDirectoryId() string {
@@ -3243,7 +3571,7 @@ type WatchClusterRequest struct {
 
 func (x *WatchClusterRequest) Reset() {
 	*x = WatchClusterRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[38]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3255,7 +3583,7 @@ func (x *WatchClusterRequest) String() string {
 func (*WatchClusterRequest) ProtoMessage() {}
 
 func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[38]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3268,7 +3596,7 @@ func (x *WatchClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterRequest.ProtoReflect.Descriptor instead.
 func (*WatchClusterRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{38}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WatchClusterRequest) GetKinds() []ClusterEventKind {
@@ -3289,7 +3617,7 @@ type WatchClusterResponse struct {
 
 func (x *WatchClusterResponse) Reset() {
 	*x = WatchClusterResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[39]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3301,7 +3629,7 @@ func (x *WatchClusterResponse) String() string {
 func (*WatchClusterResponse) ProtoMessage() {}
 
 func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[39]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3314,7 +3642,7 @@ func (x *WatchClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchClusterResponse.ProtoReflect.Descriptor instead.
 func (*WatchClusterResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{39}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WatchClusterResponse) GetVersion() *MetadataVersion {
@@ -3355,7 +3683,7 @@ type ClusterEvent struct {
 
 func (x *ClusterEvent) Reset() {
 	*x = ClusterEvent{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[40]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3367,7 +3695,7 @@ func (x *ClusterEvent) String() string {
 func (*ClusterEvent) ProtoMessage() {}
 
 func (x *ClusterEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[40]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3380,7 +3708,7 @@ func (x *ClusterEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClusterEvent.ProtoReflect.Descriptor instead.
 func (*ClusterEvent) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{40}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ClusterEvent) GetEvent() isClusterEvent_Event {
@@ -3495,7 +3823,7 @@ type PartitionEvent struct {
 
 func (x *PartitionEvent) Reset() {
 	*x = PartitionEvent{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[41]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3507,7 +3835,7 @@ func (x *PartitionEvent) String() string {
 func (*PartitionEvent) ProtoMessage() {}
 
 func (x *PartitionEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[41]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3520,7 +3848,7 @@ func (x *PartitionEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionEvent.ProtoReflect.Descriptor instead.
 func (*PartitionEvent) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{41}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PartitionEvent) GetTopic() string {
@@ -3554,7 +3882,7 @@ type ControllerEvent struct {
 
 func (x *ControllerEvent) Reset() {
 	*x = ControllerEvent{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[42]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3566,7 +3894,7 @@ func (x *ControllerEvent) String() string {
 func (*ControllerEvent) ProtoMessage() {}
 
 func (x *ControllerEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[42]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3579,7 +3907,7 @@ func (x *ControllerEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerEvent.ProtoReflect.Descriptor instead.
 func (*ControllerEvent) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{42}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ControllerEvent) GetActiveControllerId() int32 {
@@ -3607,7 +3935,7 @@ type ReassignPartitionsRequest struct {
 
 func (x *ReassignPartitionsRequest) Reset() {
 	*x = ReassignPartitionsRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[43]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3947,7 @@ func (x *ReassignPartitionsRequest) String() string {
 func (*ReassignPartitionsRequest) ProtoMessage() {}
 
 func (x *ReassignPartitionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[43]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3960,7 @@ func (x *ReassignPartitionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignPartitionsRequest.ProtoReflect.Descriptor instead.
 func (*ReassignPartitionsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{43}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ReassignPartitionsRequest) GetReassignments() []*PartitionReassignment {
@@ -3670,7 +3998,7 @@ type PartitionReassignment struct {
 
 func (x *PartitionReassignment) Reset() {
 	*x = PartitionReassignment{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[44]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3682,7 +4010,7 @@ func (x *PartitionReassignment) String() string {
 func (*PartitionReassignment) ProtoMessage() {}
 
 func (x *PartitionReassignment) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[44]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3695,7 +4023,7 @@ func (x *PartitionReassignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionReassignment.ProtoReflect.Descriptor instead.
 func (*PartitionReassignment) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{44}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *PartitionReassignment) GetPartition() *PartitionRef {
@@ -3754,7 +4082,7 @@ type CancelReassignment struct {
 
 func (x *CancelReassignment) Reset() {
 	*x = CancelReassignment{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[45]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3766,7 +4094,7 @@ func (x *CancelReassignment) String() string {
 func (*CancelReassignment) ProtoMessage() {}
 
 func (x *CancelReassignment) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[45]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3779,7 +4107,7 @@ func (x *CancelReassignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelReassignment.ProtoReflect.Descriptor instead.
 func (*CancelReassignment) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{45}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{49}
 }
 
 type ReassignPartitionsResponse struct {
@@ -3791,7 +4119,7 @@ type ReassignPartitionsResponse struct {
 
 func (x *ReassignPartitionsResponse) Reset() {
 	*x = ReassignPartitionsResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[46]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3803,7 +4131,7 @@ func (x *ReassignPartitionsResponse) String() string {
 func (*ReassignPartitionsResponse) ProtoMessage() {}
 
 func (x *ReassignPartitionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[46]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3816,7 +4144,7 @@ func (x *ReassignPartitionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignPartitionsResponse.ProtoReflect.Descriptor instead.
 func (*ReassignPartitionsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{46}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReassignPartitionsResponse) GetResults() []*ReassignmentResult {
@@ -3837,7 +4165,7 @@ type ReassignmentResult struct {
 
 func (x *ReassignmentResult) Reset() {
 	*x = ReassignmentResult{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[47]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3849,7 +4177,7 @@ func (x *ReassignmentResult) String() string {
 func (*ReassignmentResult) ProtoMessage() {}
 
 func (x *ReassignmentResult) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[47]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3862,7 +4190,7 @@ func (x *ReassignmentResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentResult.ProtoReflect.Descriptor instead.
 func (*ReassignmentResult) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{47}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ReassignmentResult) GetPartition() *PartitionRef {
@@ -3897,7 +4225,7 @@ type PlanReassignmentRequest struct {
 
 func (x *PlanReassignmentRequest) Reset() {
 	*x = PlanReassignmentRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[48]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +4237,7 @@ func (x *PlanReassignmentRequest) String() string {
 func (*PlanReassignmentRequest) ProtoMessage() {}
 
 func (x *PlanReassignmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[48]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4250,7 @@ func (x *PlanReassignmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReassignmentRequest.ProtoReflect.Descriptor instead.
 func (*PlanReassignmentRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{48}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *PlanReassignmentRequest) GetTopics() []string {
@@ -3957,7 +4285,7 @@ type PlanReassignmentResponse struct {
 
 func (x *PlanReassignmentResponse) Reset() {
 	*x = PlanReassignmentResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[49]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3969,7 +4297,7 @@ func (x *PlanReassignmentResponse) String() string {
 func (*PlanReassignmentResponse) ProtoMessage() {}
 
 func (x *PlanReassignmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[49]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3982,7 +4310,7 @@ func (x *PlanReassignmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlanReassignmentResponse.ProtoReflect.Descriptor instead.
 func (*PlanReassignmentResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{49}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *PlanReassignmentResponse) GetReassignments() []*PartitionReassignment {
@@ -4017,7 +4345,7 @@ type ListReassignmentsRequest struct {
 
 func (x *ListReassignmentsRequest) Reset() {
 	*x = ListReassignmentsRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[50]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4029,7 +4357,7 @@ func (x *ListReassignmentsRequest) String() string {
 func (*ListReassignmentsRequest) ProtoMessage() {}
 
 func (x *ListReassignmentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[50]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4042,7 +4370,7 @@ func (x *ListReassignmentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReassignmentsRequest.ProtoReflect.Descriptor instead.
 func (*ListReassignmentsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{50}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListReassignmentsRequest) GetPageSize() int32 {
@@ -4076,7 +4404,7 @@ type ListReassignmentsResponse struct {
 
 func (x *ListReassignmentsResponse) Reset() {
 	*x = ListReassignmentsResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[51]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4088,7 +4416,7 @@ func (x *ListReassignmentsResponse) String() string {
 func (*ListReassignmentsResponse) ProtoMessage() {}
 
 func (x *ListReassignmentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[51]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4101,7 +4429,7 @@ func (x *ListReassignmentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReassignmentsResponse.ProtoReflect.Descriptor instead.
 func (*ListReassignmentsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{51}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListReassignmentsResponse) GetReassignments() []*ReassignmentStatus {
@@ -4133,7 +4461,7 @@ type ReassignmentStatus struct {
 
 func (x *ReassignmentStatus) Reset() {
 	*x = ReassignmentStatus{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[52]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4145,7 +4473,7 @@ func (x *ReassignmentStatus) String() string {
 func (*ReassignmentStatus) ProtoMessage() {}
 
 func (x *ReassignmentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[52]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4158,7 +4486,7 @@ func (x *ReassignmentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentStatus.ProtoReflect.Descriptor instead.
 func (*ReassignmentStatus) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{52}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ReassignmentStatus) GetPartition() *PartitionRef {
@@ -4222,7 +4550,7 @@ type ElectLeadersRequest struct {
 
 func (x *ElectLeadersRequest) Reset() {
 	*x = ElectLeadersRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[53]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4234,7 +4562,7 @@ func (x *ElectLeadersRequest) String() string {
 func (*ElectLeadersRequest) ProtoMessage() {}
 
 func (x *ElectLeadersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[53]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4247,7 +4575,7 @@ func (x *ElectLeadersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeadersRequest.ProtoReflect.Descriptor instead.
 func (*ElectLeadersRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{53}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ElectLeadersRequest) GetElectionType() ElectionType {
@@ -4287,7 +4615,7 @@ type ElectLeadersResponse struct {
 
 func (x *ElectLeadersResponse) Reset() {
 	*x = ElectLeadersResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[54]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4299,7 +4627,7 @@ func (x *ElectLeadersResponse) String() string {
 func (*ElectLeadersResponse) ProtoMessage() {}
 
 func (x *ElectLeadersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[54]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4312,7 +4640,7 @@ func (x *ElectLeadersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeadersResponse.ProtoReflect.Descriptor instead.
 func (*ElectLeadersResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{54}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ElectLeadersResponse) GetResults() []*ElectLeadersResult {
@@ -4335,7 +4663,7 @@ type ElectLeadersResult struct {
 
 func (x *ElectLeadersResult) Reset() {
 	*x = ElectLeadersResult{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[55]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4347,7 +4675,7 @@ func (x *ElectLeadersResult) String() string {
 func (*ElectLeadersResult) ProtoMessage() {}
 
 func (x *ElectLeadersResult) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[55]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4360,7 +4688,7 @@ func (x *ElectLeadersResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeadersResult.ProtoReflect.Descriptor instead.
 func (*ElectLeadersResult) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{55}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ElectLeadersResult) GetPartition() *PartitionRef {
@@ -4410,7 +4738,7 @@ type DecommissionBrokerRequest struct {
 
 func (x *DecommissionBrokerRequest) Reset() {
 	*x = DecommissionBrokerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[56]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4422,7 +4750,7 @@ func (x *DecommissionBrokerRequest) String() string {
 func (*DecommissionBrokerRequest) ProtoMessage() {}
 
 func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[56]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4435,7 +4763,7 @@ func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{56}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *DecommissionBrokerRequest) GetBrokerId() int32 {
@@ -4478,7 +4806,7 @@ type DecommissionBrokerResponse struct {
 
 func (x *DecommissionBrokerResponse) Reset() {
 	*x = DecommissionBrokerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[57]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4490,7 +4818,7 @@ func (x *DecommissionBrokerResponse) String() string {
 func (*DecommissionBrokerResponse) ProtoMessage() {}
 
 func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[57]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4503,7 +4831,7 @@ func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{57}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *DecommissionBrokerResponse) GetBroker() *BrokerSummary {
@@ -4544,7 +4872,7 @@ type UnregisterBrokerRequest struct {
 
 func (x *UnregisterBrokerRequest) Reset() {
 	*x = UnregisterBrokerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[58]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4556,7 +4884,7 @@ func (x *UnregisterBrokerRequest) String() string {
 func (*UnregisterBrokerRequest) ProtoMessage() {}
 
 func (x *UnregisterBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[58]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4569,7 +4897,7 @@ func (x *UnregisterBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterBrokerRequest.ProtoReflect.Descriptor instead.
 func (*UnregisterBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{58}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *UnregisterBrokerRequest) GetBrokerId() int32 {
@@ -4594,7 +4922,7 @@ type UnregisterBrokerResponse struct {
 
 func (x *UnregisterBrokerResponse) Reset() {
 	*x = UnregisterBrokerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[59]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4606,7 +4934,7 @@ func (x *UnregisterBrokerResponse) String() string {
 func (*UnregisterBrokerResponse) ProtoMessage() {}
 
 func (x *UnregisterBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[59]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4619,7 +4947,7 @@ func (x *UnregisterBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterBrokerResponse.ProtoReflect.Descriptor instead.
 func (*UnregisterBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{59}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{63}
 }
 
 type ReplaceDiskRequest struct {
@@ -4632,7 +4960,7 @@ type ReplaceDiskRequest struct {
 
 func (x *ReplaceDiskRequest) Reset() {
 	*x = ReplaceDiskRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4644,7 +4972,7 @@ func (x *ReplaceDiskRequest) String() string {
 func (*ReplaceDiskRequest) ProtoMessage() {}
 
 func (x *ReplaceDiskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4657,7 +4985,7 @@ func (x *ReplaceDiskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceDiskRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceDiskRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{60}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ReplaceDiskRequest) GetNodeId() int32 {
@@ -4685,7 +5013,7 @@ type ReplaceDiskResponse struct {
 
 func (x *ReplaceDiskResponse) Reset() {
 	*x = ReplaceDiskResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4697,7 +5025,7 @@ func (x *ReplaceDiskResponse) String() string {
 func (*ReplaceDiskResponse) ProtoMessage() {}
 
 func (x *ReplaceDiskResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4710,7 +5038,7 @@ func (x *ReplaceDiskResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceDiskResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceDiskResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{61}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *ReplaceDiskResponse) GetBroker() *BrokerSummary {
@@ -4748,7 +5076,7 @@ type AddControllerRequest struct {
 
 func (x *AddControllerRequest) Reset() {
 	*x = AddControllerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4760,7 +5088,7 @@ func (x *AddControllerRequest) String() string {
 func (*AddControllerRequest) ProtoMessage() {}
 
 func (x *AddControllerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4773,7 +5101,7 @@ func (x *AddControllerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddControllerRequest.ProtoReflect.Descriptor instead.
 func (*AddControllerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{62}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *AddControllerRequest) GetNodeId() int32 {
@@ -4828,7 +5156,7 @@ type ControllerRef struct {
 
 func (x *ControllerRef) Reset() {
 	*x = ControllerRef{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4840,7 +5168,7 @@ func (x *ControllerRef) String() string {
 func (*ControllerRef) ProtoMessage() {}
 
 func (x *ControllerRef) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4853,7 +5181,7 @@ func (x *ControllerRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerRef.ProtoReflect.Descriptor instead.
 func (*ControllerRef) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{63}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ControllerRef) GetNodeId() int32 {
@@ -4879,7 +5207,7 @@ type AddControllerResponse struct {
 
 func (x *AddControllerResponse) Reset() {
 	*x = AddControllerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4891,7 +5219,7 @@ func (x *AddControllerResponse) String() string {
 func (*AddControllerResponse) ProtoMessage() {}
 
 func (x *AddControllerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4904,7 +5232,7 @@ func (x *AddControllerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddControllerResponse.ProtoReflect.Descriptor instead.
 func (*AddControllerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{64}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *AddControllerResponse) GetPeers() []*QuorumPeer {
@@ -4924,7 +5252,7 @@ type RemoveControllerRequest struct {
 
 func (x *RemoveControllerRequest) Reset() {
 	*x = RemoveControllerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4936,7 +5264,7 @@ func (x *RemoveControllerRequest) String() string {
 func (*RemoveControllerRequest) ProtoMessage() {}
 
 func (x *RemoveControllerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4949,7 +5277,7 @@ func (x *RemoveControllerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveControllerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveControllerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{65}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *RemoveControllerRequest) GetController() *ControllerRef {
@@ -4975,7 +5303,7 @@ type RemoveControllerResponse struct {
 
 func (x *RemoveControllerResponse) Reset() {
 	*x = RemoveControllerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4987,7 +5315,7 @@ func (x *RemoveControllerResponse) String() string {
 func (*RemoveControllerResponse) ProtoMessage() {}
 
 func (x *RemoveControllerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5000,7 +5328,7 @@ func (x *RemoveControllerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveControllerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveControllerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{66}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *RemoveControllerResponse) GetPeers() []*QuorumPeer {
@@ -5020,7 +5348,7 @@ type TransferControllerLeadershipRequest struct {
 
 func (x *TransferControllerLeadershipRequest) Reset() {
 	*x = TransferControllerLeadershipRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5032,7 +5360,7 @@ func (x *TransferControllerLeadershipRequest) String() string {
 func (*TransferControllerLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferControllerLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5045,7 +5373,7 @@ func (x *TransferControllerLeadershipRequest) ProtoReflect() protoreflect.Messag
 
 // Deprecated: Use TransferControllerLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferControllerLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{67}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *TransferControllerLeadershipRequest) GetNodeId() int32 {
@@ -5072,7 +5400,7 @@ type TransferControllerLeadershipResponse struct {
 
 func (x *TransferControllerLeadershipResponse) Reset() {
 	*x = TransferControllerLeadershipResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5084,7 +5412,7 @@ func (x *TransferControllerLeadershipResponse) String() string {
 func (*TransferControllerLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferControllerLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5097,7 +5425,7 @@ func (x *TransferControllerLeadershipResponse) ProtoReflect() protoreflect.Messa
 
 // Deprecated: Use TransferControllerLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferControllerLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{68}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TransferControllerLeadershipResponse) GetLeaderId() int32 {
@@ -5123,7 +5451,7 @@ type FinalizeFeatureLevelRequest struct {
 
 func (x *FinalizeFeatureLevelRequest) Reset() {
 	*x = FinalizeFeatureLevelRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5135,7 +5463,7 @@ func (x *FinalizeFeatureLevelRequest) String() string {
 func (*FinalizeFeatureLevelRequest) ProtoMessage() {}
 
 func (x *FinalizeFeatureLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5148,7 +5476,7 @@ func (x *FinalizeFeatureLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeFeatureLevelRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeFeatureLevelRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{69}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FinalizeFeatureLevelRequest) GetValidateOnly() bool {
@@ -5168,7 +5496,7 @@ type FinalizeFeatureLevelResponse struct {
 
 func (x *FinalizeFeatureLevelResponse) Reset() {
 	*x = FinalizeFeatureLevelResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5180,7 +5508,7 @@ func (x *FinalizeFeatureLevelResponse) String() string {
 func (*FinalizeFeatureLevelResponse) ProtoMessage() {}
 
 func (x *FinalizeFeatureLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5193,7 +5521,7 @@ func (x *FinalizeFeatureLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeFeatureLevelResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeFeatureLevelResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{70}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *FinalizeFeatureLevelResponse) GetFeatureLevel() int32 {
@@ -5222,7 +5550,7 @@ type AclRule struct {
 
 func (x *AclRule) Reset() {
 	*x = AclRule{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5234,7 +5562,7 @@ func (x *AclRule) String() string {
 func (*AclRule) ProtoMessage() {}
 
 func (x *AclRule) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5247,7 +5575,7 @@ func (x *AclRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclRule.ProtoReflect.Descriptor instead.
 func (*AclRule) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{71}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *AclRule) GetPrincipal() *AclName {
@@ -5288,7 +5616,7 @@ type AclName struct {
 
 func (x *AclName) Reset() {
 	*x = AclName{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5300,7 +5628,7 @@ func (x *AclName) String() string {
 func (*AclName) ProtoMessage() {}
 
 func (x *AclName) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5313,7 +5641,7 @@ func (x *AclName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclName.ProtoReflect.Descriptor instead.
 func (*AclName) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{72}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *AclName) GetText() string {
@@ -5342,7 +5670,7 @@ type PrincipalQuota struct {
 
 func (x *PrincipalQuota) Reset() {
 	*x = PrincipalQuota{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5354,7 +5682,7 @@ func (x *PrincipalQuota) String() string {
 func (*PrincipalQuota) ProtoMessage() {}
 
 func (x *PrincipalQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5367,7 +5695,7 @@ func (x *PrincipalQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrincipalQuota.ProtoReflect.Descriptor instead.
 func (*PrincipalQuota) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{73}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *PrincipalQuota) GetPrincipal() *AclName {
@@ -5410,7 +5738,7 @@ type AlterAccessRequest struct {
 
 func (x *AlterAccessRequest) Reset() {
 	*x = AlterAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5422,7 +5750,7 @@ func (x *AlterAccessRequest) String() string {
 func (*AlterAccessRequest) ProtoMessage() {}
 
 func (x *AlterAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5435,7 +5763,7 @@ func (x *AlterAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterAccessRequest.ProtoReflect.Descriptor instead.
 func (*AlterAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{74}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *AlterAccessRequest) GetAddedRules() []*AclRule {
@@ -5475,7 +5803,7 @@ type AlterAccessResponse struct {
 
 func (x *AlterAccessResponse) Reset() {
 	*x = AlterAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5487,7 +5815,7 @@ func (x *AlterAccessResponse) String() string {
 func (*AlterAccessResponse) ProtoMessage() {}
 
 func (x *AlterAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5500,7 +5828,7 @@ func (x *AlterAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterAccessResponse.ProtoReflect.Descriptor instead.
 func (*AlterAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{75}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *AlterAccessResponse) GetChanged() bool {
@@ -5518,7 +5846,7 @@ type DescribeAccessRequest struct {
 
 func (x *DescribeAccessRequest) Reset() {
 	*x = DescribeAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5530,7 +5858,7 @@ func (x *DescribeAccessRequest) String() string {
 func (*DescribeAccessRequest) ProtoMessage() {}
 
 func (x *DescribeAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5543,7 +5871,7 @@ func (x *DescribeAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccessRequest.ProtoReflect.Descriptor instead.
 func (*DescribeAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{76}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{80}
 }
 
 type DescribeAccessResponse struct {
@@ -5556,7 +5884,7 @@ type DescribeAccessResponse struct {
 
 func (x *DescribeAccessResponse) Reset() {
 	*x = DescribeAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5568,7 +5896,7 @@ func (x *DescribeAccessResponse) String() string {
 func (*DescribeAccessResponse) ProtoMessage() {}
 
 func (x *DescribeAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5581,7 +5909,7 @@ func (x *DescribeAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccessResponse.ProtoReflect.Descriptor instead.
 func (*DescribeAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{77}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *DescribeAccessResponse) GetRules() []*AclRule {
@@ -5610,7 +5938,7 @@ type CheckAccessRequest struct {
 
 func (x *CheckAccessRequest) Reset() {
 	*x = CheckAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5622,7 +5950,7 @@ func (x *CheckAccessRequest) String() string {
 func (*CheckAccessRequest) ProtoMessage() {}
 
 func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5635,7 +5963,7 @@ func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessRequest.ProtoReflect.Descriptor instead.
 func (*CheckAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{78}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *CheckAccessRequest) GetPrincipal() string {
@@ -5677,7 +6005,7 @@ type CheckAccessResponse struct {
 
 func (x *CheckAccessResponse) Reset() {
 	*x = CheckAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5689,7 +6017,7 @@ func (x *CheckAccessResponse) String() string {
 func (*CheckAccessResponse) ProtoMessage() {}
 
 func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5702,7 +6030,7 @@ func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessResponse.ProtoReflect.Descriptor instead.
 func (*CheckAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{79}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *CheckAccessResponse) GetAllowed() bool {
@@ -5720,6 +6048,110 @@ func (x *CheckAccessResponse) GetRule() *AclRule {
 }
 
 func (x *CheckAccessResponse) GetEnforced() bool {
+	if x != nil {
+		return x.Enforced
+	}
+	return false
+}
+
+type DescribeCallerRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeCallerRequest) Reset() {
+	*x = DescribeCallerRequest{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeCallerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeCallerRequest) ProtoMessage() {}
+
+func (x *DescribeCallerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeCallerRequest.ProtoReflect.Descriptor instead.
+func (*DescribeCallerRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{84}
+}
+
+type DescribeCallerResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Principal     string                 `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	Rules         []*AclRule             `protobuf:"bytes,2,rep,name=rules,proto3" json:"rules,omitempty"`
+	Quota         *PrincipalQuota        `protobuf:"bytes,3,opt,name=quota,proto3" json:"quota,omitempty"`
+	Enforced      bool                   `protobuf:"varint,4,opt,name=enforced,proto3" json:"enforced,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DescribeCallerResponse) Reset() {
+	*x = DescribeCallerResponse{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DescribeCallerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DescribeCallerResponse) ProtoMessage() {}
+
+func (x *DescribeCallerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DescribeCallerResponse.ProtoReflect.Descriptor instead.
+func (*DescribeCallerResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *DescribeCallerResponse) GetPrincipal() string {
+	if x != nil {
+		return x.Principal
+	}
+	return ""
+}
+
+func (x *DescribeCallerResponse) GetRules() []*AclRule {
+	if x != nil {
+		return x.Rules
+	}
+	return nil
+}
+
+func (x *DescribeCallerResponse) GetQuota() *PrincipalQuota {
+	if x != nil {
+		return x.Quota
+	}
+	return nil
+}
+
+func (x *DescribeCallerResponse) GetEnforced() bool {
 	if x != nil {
 		return x.Enforced
 	}
@@ -5751,23 +6183,38 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12#\n" +
 	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"0\n" +
 	"\x13DeleteTopicResponse\x12\x19\n" +
-	"\btopic_id\x18\x01 \x01(\tR\atopicId\"\x9b\x01\n" +
+	"\btopic_id\x18\x01 \x01(\tR\atopicId\"\xca\x01\n" +
 	"\x11ListTopicsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x1f\n" +
 	"\vname_prefix\x18\x03 \x01(\tR\n" +
 	"namePrefix\x12)\n" +
-	"\x10include_internal\x18\x04 \x01(\bR\x0fincludeInternal\"o\n" +
+	"\x10include_internal\x18\x04 \x01(\bR\x0fincludeInternal\x12-\n" +
+	"\x12include_statistics\x18\x05 \x01(\bR\x11includeStatistics\"o\n" +
 	"\x12ListTopicsResponse\x121\n" +
 	"\x06topics\x18\x01 \x03(\v2\x19.taffrail.v1.TopicSummaryR\x06topics\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xb3\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xf1\x01\n" +
 	"\fTopicSummary\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12'\n" +
 	"\x0fpartition_count\x18\x03 \x01(\x05R\x0epartitionCount\x12-\n" +
 	"\x12replication_factor\x18\x04 \x01(\x05R\x11replicationFactor\x12\x1a\n" +
-	"\binternal\x18\x05 \x01(\bR\binternal\"\xae\x01\n" +
+	"\binternal\x18\x05 \x01(\bR\binternal\x12<\n" +
+	"\n" +
+	"statistics\x18\x06 \x01(\v2\x1c.taffrail.v1.TopicStatisticsR\n" +
+	"statistics\"\xae\x03\n" +
+	"\x0fTopicStatistics\x128\n" +
+	"\x18reported_partition_count\x18\x01 \x01(\x05R\x16reportedPartitionCount\x12G\n" +
+	" under_replicated_partition_count\x18\x02 \x01(\x05R\x1dunderReplicatedPartitionCount\x12<\n" +
+	"\x1aleaderless_partition_count\x18\x03 \x01(\x05R\x18leaderlessPartitionCount\x12\x1d\n" +
+	"\n" +
+	"size_bytes\x18\x04 \x01(\x03R\tsizeBytes\x12!\n" +
+	"\foffset_count\x18\x05 \x01(\x03R\voffsetCount\x12)\n" +
+	"\x10appended_records\x18\x06 \x01(\x03R\x0fappendedRecords\x12%\n" +
+	"\x0ereceived_bytes\x18\a \x01(\x03R\rreceivedBytes\x12!\n" +
+	"\fserved_bytes\x18\b \x01(\x03R\vservedBytes\x12#\n" +
+	"\rcounter_epoch\x18\t \x01(\x03R\fcounterEpoch\"\xae\x01\n" +
 	"\x14DescribeTopicRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12\x1b\n" +
@@ -5872,8 +6319,9 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\v2\x19.taffrail.v1.PartitionRefR\tpartition\x12-\n" +
 	"\x10log_start_offset\x18\x02 \x01(\x03H\x00R\x0elogStartOffset\x88\x01\x01\x12(\n" +
 	"\x05error\x18\x03 \x01(\v2\x12.google.rpc.StatusR\x05errorB\x13\n" +
-	"\x11_log_start_offset\"\x18\n" +
-	"\x16DescribeClusterRequest\"\xa2\x03\n" +
+	"\x11_log_start_offset\"A\n" +
+	"\x16DescribeClusterRequest\x12'\n" +
+	"\x0finclude_verdict\x18\x01 \x01(\bR\x0eincludeVerdict\"\xd8\x03\n" +
 	"\x17DescribeClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x126\n" +
@@ -5883,8 +6331,15 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\rfeature_level\x18\x05 \x01(\x05R\ffeatureLevel\x12*\n" +
 	"\x11max_feature_level\x18\x06 \x01(\x05R\x0fmaxFeatureLevel\x124\n" +
 	"\abrokers\x18\a \x03(\v2\x1a.taffrail.v1.BrokerSummaryR\abrokers\x122\n" +
-	"\x06health\x18\b \x01(\v2\x1a.taffrail.v1.ClusterHealthR\x06healthB\x17\n" +
-	"\x15_active_controller_id\"\xa2\x03\n" +
+	"\x06health\x18\b \x01(\v2\x1a.taffrail.v1.ClusterHealthR\x06health\x124\n" +
+	"\averdict\x18\t \x01(\v2\x1a.taffrail.v1.HealthVerdictR\averdictB\x17\n" +
+	"\x15_active_controller_id\"a\n" +
+	"\rHealthVerdict\x12\x18\n" +
+	"\ahealthy\x18\x01 \x01(\bR\ahealthy\x126\n" +
+	"\bproblems\x18\x02 \x03(\v2\x1a.taffrail.v1.HealthProblemR\bproblems\"A\n" +
+	"\rHealthProblem\x12\x18\n" +
+	"\asummary\x18\x01 \x01(\tR\asummary\x12\x16\n" +
+	"\x06advice\x18\x02 \x01(\tR\x06advice\"\xa2\x03\n" +
 	"\rBrokerSummary\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12!\n" +
 	"\fbroker_epoch\x18\x02 \x01(\x03R\vbrokerEpoch\x12\x18\n" +
@@ -5940,11 +6395,12 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"matchIndex\x12\x1f\n" +
 	"\vlag_entries\x18\a \x01(\x03R\n" +
 	"lagEntries\x12G\n" +
-	"\x12since_last_contact\x18\b \x01(\v2\x19.google.protobuf.DurationR\x10sinceLastContact\"4\n" +
+	"\x12since_last_contact\x18\b \x01(\v2\x19.google.protobuf.DurationR\x10sinceLastContact\"_\n" +
 	"\x15DescribeBrokerRequest\x12\x1b\n" +
-	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\"P\n" +
+	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12)\n" +
+	"\x10include_settings\x18\x02 \x01(\bR\x0fincludeSettings\"P\n" +
 	"\x16DescribeBrokerResponse\x126\n" +
-	"\x06broker\x18\x01 \x01(\v2\x1e.taffrail.v1.BrokerDescriptionR\x06broker\"\xbc\x04\n" +
+	"\x06broker\x18\x01 \x01(\v2\x1e.taffrail.v1.BrokerDescriptionR\x06broker\"\xf4\x04\n" +
 	"\x11BrokerDescription\x124\n" +
 	"\asummary\x18\x01 \x01(\v2\x1a.taffrail.v1.BrokerSummaryR\asummary\x129\n" +
 	"\tendpoints\x18\x02 \x03(\v2\x1b.taffrail.v1.BrokerEndpointR\tendpoints\x12C\n" +
@@ -5959,7 +6415,13 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\rreplica_count\x18\t \x01(\x05R\freplicaCount\x12!\n" +
 	"\fleader_count\x18\n" +
 	" \x01(\x05R\vleaderCount\x12E\n" +
-	"\x0fapplied_version\x18\v \x01(\v2\x1c.taffrail.v1.MetadataVersionR\x0eappliedVersion\"Y\n" +
+	"\x0fapplied_version\x18\v \x01(\v2\x1c.taffrail.v1.MetadataVersionR\x0eappliedVersion\x126\n" +
+	"\bsettings\x18\f \x03(\v2\x1a.taffrail.v1.BrokerSettingR\bsettings\"w\n" +
+	"\rBrokerSetting\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value\x12\x16\n" +
+	"\x06source\x18\x03 \x01(\tR\x06source\x12$\n" +
+	"\rdocumentation\x18\x04 \x01(\tR\rdocumentation\"Y\n" +
 	"\x0eBrokerEndpoint\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.taffrail.v1.EndpointKindR\x04kind\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\"\xa7\x02\n" +
@@ -6153,7 +6615,13 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x13CheckAccessResponse\x12\x18\n" +
 	"\aallowed\x18\x01 \x01(\bR\aallowed\x12(\n" +
 	"\x04rule\x18\x02 \x01(\v2\x14.taffrail.v1.AclRuleR\x04rule\x12\x1a\n" +
-	"\benforced\x18\x03 \x01(\bR\benforced*|\n" +
+	"\benforced\x18\x03 \x01(\bR\benforced\"\x17\n" +
+	"\x15DescribeCallerRequest\"\xb1\x01\n" +
+	"\x16DescribeCallerResponse\x12\x1c\n" +
+	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12*\n" +
+	"\x05rules\x18\x02 \x03(\v2\x14.taffrail.v1.AclRuleR\x05rules\x121\n" +
+	"\x05quota\x18\x03 \x01(\v2\x1b.taffrail.v1.PrincipalQuotaR\x05quota\x12\x1a\n" +
+	"\benforced\x18\x04 \x01(\bR\benforced*|\n" +
 	"\fConfigSource\x12\x1d\n" +
 	"\x19CONFIG_SOURCE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13CONFIG_SOURCE_TOPIC\x10\x01\x12\x19\n" +
@@ -6210,7 +6678,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x1dACL_RESOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ACL_RESOURCE_KIND_TOPIC\x10\x01\x12\x1b\n" +
 	"\x17ACL_RESOURCE_KIND_GROUP\x10\x02\x12\x1d\n" +
-	"\x19ACL_RESOURCE_KIND_CLUSTER\x10\x032\xa4\x12\n" +
+	"\x19ACL_RESOURCE_KIND_CLUSTER\x10\x032\xff\x12\n" +
 	"\fAdminService\x12P\n" +
 	"\vCreateTopic\x12\x1f.taffrail.v1.CreateTopicRequest\x1a .taffrail.v1.CreateTopicResponse\x12P\n" +
 	"\vDeleteTopic\x12\x1f.taffrail.v1.DeleteTopicRequest\x1a .taffrail.v1.DeleteTopicResponse\x12M\n" +
@@ -6237,7 +6705,8 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x14FinalizeFeatureLevel\x12(.taffrail.v1.FinalizeFeatureLevelRequest\x1a).taffrail.v1.FinalizeFeatureLevelResponse\x12P\n" +
 	"\vAlterAccess\x12\x1f.taffrail.v1.AlterAccessRequest\x1a .taffrail.v1.AlterAccessResponse\x12Y\n" +
 	"\x0eDescribeAccess\x12\".taffrail.v1.DescribeAccessRequest\x1a#.taffrail.v1.DescribeAccessResponse\x12P\n" +
-	"\vCheckAccess\x12\x1f.taffrail.v1.CheckAccessRequest\x1a .taffrail.v1.CheckAccessResponseB_\n" +
+	"\vCheckAccess\x12\x1f.taffrail.v1.CheckAccessRequest\x1a .taffrail.v1.CheckAccessResponse\x12Y\n" +
+	"\x0eDescribeCaller\x12\".taffrail.v1.DescribeCallerRequest\x1a#.taffrail.v1.DescribeCallerResponseB_\n" +
 	"\x12io.taffrail.api.v1B\x11AdminServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\vTaffrail.V1b\x06proto3"
 
 var (
@@ -6253,7 +6722,7 @@ func file_taffrail_v1_admin_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 82)
+var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
 var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(ConfigSource)(0),                            // 0: taffrail.v1.ConfigSource
 	(ReplicaState)(0),                            // 1: taffrail.v1.ReplicaState
@@ -6273,228 +6742,242 @@ var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(*ListTopicsRequest)(nil),                    // 15: taffrail.v1.ListTopicsRequest
 	(*ListTopicsResponse)(nil),                   // 16: taffrail.v1.ListTopicsResponse
 	(*TopicSummary)(nil),                         // 17: taffrail.v1.TopicSummary
-	(*DescribeTopicRequest)(nil),                 // 18: taffrail.v1.DescribeTopicRequest
-	(*DescribeTopicResponse)(nil),                // 19: taffrail.v1.DescribeTopicResponse
-	(*TopicDescription)(nil),                     // 20: taffrail.v1.TopicDescription
-	(*ConfigEntry)(nil),                          // 21: taffrail.v1.ConfigEntry
-	(*PartitionDescription)(nil),                 // 22: taffrail.v1.PartitionDescription
-	(*PartitionOffsets)(nil),                     // 23: taffrail.v1.PartitionOffsets
-	(*ReplicaDescription)(nil),                   // 24: taffrail.v1.ReplicaDescription
-	(*ReplicaProgress)(nil),                      // 25: taffrail.v1.ReplicaProgress
-	(*AlterTopicConfigRequest)(nil),              // 26: taffrail.v1.AlterTopicConfigRequest
-	(*AlterTopicConfigResponse)(nil),             // 27: taffrail.v1.AlterTopicConfigResponse
-	(*CreatePartitionsRequest)(nil),              // 28: taffrail.v1.CreatePartitionsRequest
-	(*CreatePartitionsResponse)(nil),             // 29: taffrail.v1.CreatePartitionsResponse
-	(*PartitionRef)(nil),                         // 30: taffrail.v1.PartitionRef
-	(*DeleteRecordsRequest)(nil),                 // 31: taffrail.v1.DeleteRecordsRequest
-	(*DeleteRecordsTarget)(nil),                  // 32: taffrail.v1.DeleteRecordsTarget
-	(*DeleteRecordsResponse)(nil),                // 33: taffrail.v1.DeleteRecordsResponse
-	(*DeleteRecordsResult)(nil),                  // 34: taffrail.v1.DeleteRecordsResult
-	(*DescribeClusterRequest)(nil),               // 35: taffrail.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil),              // 36: taffrail.v1.DescribeClusterResponse
-	(*BrokerSummary)(nil),                        // 37: taffrail.v1.BrokerSummary
-	(*ClusterHealth)(nil),                        // 38: taffrail.v1.ClusterHealth
-	(*DescribeQuorumRequest)(nil),                // 39: taffrail.v1.DescribeQuorumRequest
-	(*DescribeQuorumResponse)(nil),               // 40: taffrail.v1.DescribeQuorumResponse
-	(*SharedNodeId)(nil),                         // 41: taffrail.v1.SharedNodeId
-	(*QuorumPeer)(nil),                           // 42: taffrail.v1.QuorumPeer
-	(*DescribeBrokerRequest)(nil),                // 43: taffrail.v1.DescribeBrokerRequest
-	(*DescribeBrokerResponse)(nil),               // 44: taffrail.v1.DescribeBrokerResponse
-	(*BrokerDescription)(nil),                    // 45: taffrail.v1.BrokerDescription
-	(*BrokerEndpoint)(nil),                       // 46: taffrail.v1.BrokerEndpoint
-	(*DirectoryDescription)(nil),                 // 47: taffrail.v1.DirectoryDescription
-	(*WatchClusterRequest)(nil),                  // 48: taffrail.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),                 // 49: taffrail.v1.WatchClusterResponse
-	(*ClusterEvent)(nil),                         // 50: taffrail.v1.ClusterEvent
-	(*PartitionEvent)(nil),                       // 51: taffrail.v1.PartitionEvent
-	(*ControllerEvent)(nil),                      // 52: taffrail.v1.ControllerEvent
-	(*ReassignPartitionsRequest)(nil),            // 53: taffrail.v1.ReassignPartitionsRequest
-	(*PartitionReassignment)(nil),                // 54: taffrail.v1.PartitionReassignment
-	(*CancelReassignment)(nil),                   // 55: taffrail.v1.CancelReassignment
-	(*ReassignPartitionsResponse)(nil),           // 56: taffrail.v1.ReassignPartitionsResponse
-	(*ReassignmentResult)(nil),                   // 57: taffrail.v1.ReassignmentResult
-	(*PlanReassignmentRequest)(nil),              // 58: taffrail.v1.PlanReassignmentRequest
-	(*PlanReassignmentResponse)(nil),             // 59: taffrail.v1.PlanReassignmentResponse
-	(*ListReassignmentsRequest)(nil),             // 60: taffrail.v1.ListReassignmentsRequest
-	(*ListReassignmentsResponse)(nil),            // 61: taffrail.v1.ListReassignmentsResponse
-	(*ReassignmentStatus)(nil),                   // 62: taffrail.v1.ReassignmentStatus
-	(*ElectLeadersRequest)(nil),                  // 63: taffrail.v1.ElectLeadersRequest
-	(*ElectLeadersResponse)(nil),                 // 64: taffrail.v1.ElectLeadersResponse
-	(*ElectLeadersResult)(nil),                   // 65: taffrail.v1.ElectLeadersResult
-	(*DecommissionBrokerRequest)(nil),            // 66: taffrail.v1.DecommissionBrokerRequest
-	(*DecommissionBrokerResponse)(nil),           // 67: taffrail.v1.DecommissionBrokerResponse
-	(*UnregisterBrokerRequest)(nil),              // 68: taffrail.v1.UnregisterBrokerRequest
-	(*UnregisterBrokerResponse)(nil),             // 69: taffrail.v1.UnregisterBrokerResponse
-	(*ReplaceDiskRequest)(nil),                   // 70: taffrail.v1.ReplaceDiskRequest
-	(*ReplaceDiskResponse)(nil),                  // 71: taffrail.v1.ReplaceDiskResponse
-	(*AddControllerRequest)(nil),                 // 72: taffrail.v1.AddControllerRequest
-	(*ControllerRef)(nil),                        // 73: taffrail.v1.ControllerRef
-	(*AddControllerResponse)(nil),                // 74: taffrail.v1.AddControllerResponse
-	(*RemoveControllerRequest)(nil),              // 75: taffrail.v1.RemoveControllerRequest
-	(*RemoveControllerResponse)(nil),             // 76: taffrail.v1.RemoveControllerResponse
-	(*TransferControllerLeadershipRequest)(nil),  // 77: taffrail.v1.TransferControllerLeadershipRequest
-	(*TransferControllerLeadershipResponse)(nil), // 78: taffrail.v1.TransferControllerLeadershipResponse
-	(*FinalizeFeatureLevelRequest)(nil),          // 79: taffrail.v1.FinalizeFeatureLevelRequest
-	(*FinalizeFeatureLevelResponse)(nil),         // 80: taffrail.v1.FinalizeFeatureLevelResponse
-	(*AclRule)(nil),                              // 81: taffrail.v1.AclRule
-	(*AclName)(nil),                              // 82: taffrail.v1.AclName
-	(*PrincipalQuota)(nil),                       // 83: taffrail.v1.PrincipalQuota
-	(*AlterAccessRequest)(nil),                   // 84: taffrail.v1.AlterAccessRequest
-	(*AlterAccessResponse)(nil),                  // 85: taffrail.v1.AlterAccessResponse
-	(*DescribeAccessRequest)(nil),                // 86: taffrail.v1.DescribeAccessRequest
-	(*DescribeAccessResponse)(nil),               // 87: taffrail.v1.DescribeAccessResponse
-	(*CheckAccessRequest)(nil),                   // 88: taffrail.v1.CheckAccessRequest
-	(*CheckAccessResponse)(nil),                  // 89: taffrail.v1.CheckAccessResponse
-	nil,                                          // 90: taffrail.v1.CreateTopicRequest.ConfigsEntry
-	nil,                                          // 91: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	(Partitioner)(0),                             // 92: taffrail.v1.Partitioner
-	(*durationpb.Duration)(nil),                  // 93: google.protobuf.Duration
-	(*status.Status)(nil),                        // 94: google.rpc.Status
-	(*MetadataVersion)(nil),                      // 95: taffrail.v1.MetadataVersion
-	(*timestamppb.Timestamp)(nil),                // 96: google.protobuf.Timestamp
+	(*TopicStatistics)(nil),                      // 18: taffrail.v1.TopicStatistics
+	(*DescribeTopicRequest)(nil),                 // 19: taffrail.v1.DescribeTopicRequest
+	(*DescribeTopicResponse)(nil),                // 20: taffrail.v1.DescribeTopicResponse
+	(*TopicDescription)(nil),                     // 21: taffrail.v1.TopicDescription
+	(*ConfigEntry)(nil),                          // 22: taffrail.v1.ConfigEntry
+	(*PartitionDescription)(nil),                 // 23: taffrail.v1.PartitionDescription
+	(*PartitionOffsets)(nil),                     // 24: taffrail.v1.PartitionOffsets
+	(*ReplicaDescription)(nil),                   // 25: taffrail.v1.ReplicaDescription
+	(*ReplicaProgress)(nil),                      // 26: taffrail.v1.ReplicaProgress
+	(*AlterTopicConfigRequest)(nil),              // 27: taffrail.v1.AlterTopicConfigRequest
+	(*AlterTopicConfigResponse)(nil),             // 28: taffrail.v1.AlterTopicConfigResponse
+	(*CreatePartitionsRequest)(nil),              // 29: taffrail.v1.CreatePartitionsRequest
+	(*CreatePartitionsResponse)(nil),             // 30: taffrail.v1.CreatePartitionsResponse
+	(*PartitionRef)(nil),                         // 31: taffrail.v1.PartitionRef
+	(*DeleteRecordsRequest)(nil),                 // 32: taffrail.v1.DeleteRecordsRequest
+	(*DeleteRecordsTarget)(nil),                  // 33: taffrail.v1.DeleteRecordsTarget
+	(*DeleteRecordsResponse)(nil),                // 34: taffrail.v1.DeleteRecordsResponse
+	(*DeleteRecordsResult)(nil),                  // 35: taffrail.v1.DeleteRecordsResult
+	(*DescribeClusterRequest)(nil),               // 36: taffrail.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil),              // 37: taffrail.v1.DescribeClusterResponse
+	(*HealthVerdict)(nil),                        // 38: taffrail.v1.HealthVerdict
+	(*HealthProblem)(nil),                        // 39: taffrail.v1.HealthProblem
+	(*BrokerSummary)(nil),                        // 40: taffrail.v1.BrokerSummary
+	(*ClusterHealth)(nil),                        // 41: taffrail.v1.ClusterHealth
+	(*DescribeQuorumRequest)(nil),                // 42: taffrail.v1.DescribeQuorumRequest
+	(*DescribeQuorumResponse)(nil),               // 43: taffrail.v1.DescribeQuorumResponse
+	(*SharedNodeId)(nil),                         // 44: taffrail.v1.SharedNodeId
+	(*QuorumPeer)(nil),                           // 45: taffrail.v1.QuorumPeer
+	(*DescribeBrokerRequest)(nil),                // 46: taffrail.v1.DescribeBrokerRequest
+	(*DescribeBrokerResponse)(nil),               // 47: taffrail.v1.DescribeBrokerResponse
+	(*BrokerDescription)(nil),                    // 48: taffrail.v1.BrokerDescription
+	(*BrokerSetting)(nil),                        // 49: taffrail.v1.BrokerSetting
+	(*BrokerEndpoint)(nil),                       // 50: taffrail.v1.BrokerEndpoint
+	(*DirectoryDescription)(nil),                 // 51: taffrail.v1.DirectoryDescription
+	(*WatchClusterRequest)(nil),                  // 52: taffrail.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),                 // 53: taffrail.v1.WatchClusterResponse
+	(*ClusterEvent)(nil),                         // 54: taffrail.v1.ClusterEvent
+	(*PartitionEvent)(nil),                       // 55: taffrail.v1.PartitionEvent
+	(*ControllerEvent)(nil),                      // 56: taffrail.v1.ControllerEvent
+	(*ReassignPartitionsRequest)(nil),            // 57: taffrail.v1.ReassignPartitionsRequest
+	(*PartitionReassignment)(nil),                // 58: taffrail.v1.PartitionReassignment
+	(*CancelReassignment)(nil),                   // 59: taffrail.v1.CancelReassignment
+	(*ReassignPartitionsResponse)(nil),           // 60: taffrail.v1.ReassignPartitionsResponse
+	(*ReassignmentResult)(nil),                   // 61: taffrail.v1.ReassignmentResult
+	(*PlanReassignmentRequest)(nil),              // 62: taffrail.v1.PlanReassignmentRequest
+	(*PlanReassignmentResponse)(nil),             // 63: taffrail.v1.PlanReassignmentResponse
+	(*ListReassignmentsRequest)(nil),             // 64: taffrail.v1.ListReassignmentsRequest
+	(*ListReassignmentsResponse)(nil),            // 65: taffrail.v1.ListReassignmentsResponse
+	(*ReassignmentStatus)(nil),                   // 66: taffrail.v1.ReassignmentStatus
+	(*ElectLeadersRequest)(nil),                  // 67: taffrail.v1.ElectLeadersRequest
+	(*ElectLeadersResponse)(nil),                 // 68: taffrail.v1.ElectLeadersResponse
+	(*ElectLeadersResult)(nil),                   // 69: taffrail.v1.ElectLeadersResult
+	(*DecommissionBrokerRequest)(nil),            // 70: taffrail.v1.DecommissionBrokerRequest
+	(*DecommissionBrokerResponse)(nil),           // 71: taffrail.v1.DecommissionBrokerResponse
+	(*UnregisterBrokerRequest)(nil),              // 72: taffrail.v1.UnregisterBrokerRequest
+	(*UnregisterBrokerResponse)(nil),             // 73: taffrail.v1.UnregisterBrokerResponse
+	(*ReplaceDiskRequest)(nil),                   // 74: taffrail.v1.ReplaceDiskRequest
+	(*ReplaceDiskResponse)(nil),                  // 75: taffrail.v1.ReplaceDiskResponse
+	(*AddControllerRequest)(nil),                 // 76: taffrail.v1.AddControllerRequest
+	(*ControllerRef)(nil),                        // 77: taffrail.v1.ControllerRef
+	(*AddControllerResponse)(nil),                // 78: taffrail.v1.AddControllerResponse
+	(*RemoveControllerRequest)(nil),              // 79: taffrail.v1.RemoveControllerRequest
+	(*RemoveControllerResponse)(nil),             // 80: taffrail.v1.RemoveControllerResponse
+	(*TransferControllerLeadershipRequest)(nil),  // 81: taffrail.v1.TransferControllerLeadershipRequest
+	(*TransferControllerLeadershipResponse)(nil), // 82: taffrail.v1.TransferControllerLeadershipResponse
+	(*FinalizeFeatureLevelRequest)(nil),          // 83: taffrail.v1.FinalizeFeatureLevelRequest
+	(*FinalizeFeatureLevelResponse)(nil),         // 84: taffrail.v1.FinalizeFeatureLevelResponse
+	(*AclRule)(nil),                              // 85: taffrail.v1.AclRule
+	(*AclName)(nil),                              // 86: taffrail.v1.AclName
+	(*PrincipalQuota)(nil),                       // 87: taffrail.v1.PrincipalQuota
+	(*AlterAccessRequest)(nil),                   // 88: taffrail.v1.AlterAccessRequest
+	(*AlterAccessResponse)(nil),                  // 89: taffrail.v1.AlterAccessResponse
+	(*DescribeAccessRequest)(nil),                // 90: taffrail.v1.DescribeAccessRequest
+	(*DescribeAccessResponse)(nil),               // 91: taffrail.v1.DescribeAccessResponse
+	(*CheckAccessRequest)(nil),                   // 92: taffrail.v1.CheckAccessRequest
+	(*CheckAccessResponse)(nil),                  // 93: taffrail.v1.CheckAccessResponse
+	(*DescribeCallerRequest)(nil),                // 94: taffrail.v1.DescribeCallerRequest
+	(*DescribeCallerResponse)(nil),               // 95: taffrail.v1.DescribeCallerResponse
+	nil,                                          // 96: taffrail.v1.CreateTopicRequest.ConfigsEntry
+	nil,                                          // 97: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	(Partitioner)(0),                             // 98: taffrail.v1.Partitioner
+	(*durationpb.Duration)(nil),                  // 99: google.protobuf.Duration
+	(*status.Status)(nil),                        // 100: google.rpc.Status
+	(*MetadataVersion)(nil),                      // 101: taffrail.v1.MetadataVersion
+	(*timestamppb.Timestamp)(nil),                // 102: google.protobuf.Timestamp
 }
 var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
-	90,  // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
+	96,  // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
 	11,  // 1: taffrail.v1.CreateTopicRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
-	20,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	21,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
 	17,  // 3: taffrail.v1.ListTopicsResponse.topics:type_name -> taffrail.v1.TopicSummary
-	20,  // 4: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	92,  // 5: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
-	21,  // 6: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
-	22,  // 7: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
-	0,   // 8: taffrail.v1.ConfigEntry.source:type_name -> taffrail.v1.ConfigSource
-	24,  // 9: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
-	23,  // 10: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
-	1,   // 11: taffrail.v1.ReplicaDescription.state:type_name -> taffrail.v1.ReplicaState
-	25,  // 12: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
-	93,  // 13: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
-	91,  // 14: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	21,  // 15: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
-	11,  // 16: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
-	22,  // 17: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
-	32,  // 18: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
-	30,  // 19: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
-	34,  // 20: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
-	30,  // 21: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
-	94,  // 22: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
-	95,  // 23: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	37,  // 24: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
-	38,  // 25: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
-	2,   // 26: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
-	42,  // 27: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	41,  // 28: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	93,  // 29: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
-	3,   // 30: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	93,  // 31: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
-	45,  // 32: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
-	37,  // 33: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
-	46,  // 34: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
-	47,  // 35: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	96,  // 36: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	95,  // 37: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
-	4,   // 38: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
-	5,   // 39: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
-	6,   // 40: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	95,  // 41: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	50,  // 42: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
-	37,  // 43: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
-	17,  // 44: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
-	17,  // 45: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
-	51,  // 46: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
-	52,  // 47: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
-	22,  // 48: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
-	54,  // 49: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	30,  // 50: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
-	11,  // 51: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
-	55,  // 52: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
-	57,  // 53: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
-	30,  // 54: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	62,  // 55: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	94,  // 56: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
-	54,  // 57: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	62,  // 58: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	30,  // 59: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
-	7,   // 60: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	30,  // 61: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	65,  // 62: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	30,  // 63: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	94,  // 64: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	37,  // 65: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	30,  // 66: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	37,  // 67: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	30,  // 68: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	73,  // 69: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	42,  // 70: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	73,  // 71: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	42,  // 72: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	82,  // 73: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
-	8,   // 74: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
-	9,   // 75: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	82,  // 76: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	82,  // 77: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	81,  // 78: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	81,  // 79: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	83,  // 80: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	81,  // 81: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	83,  // 82: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	8,   // 83: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	9,   // 84: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	81,  // 85: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	10,  // 86: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	13,  // 87: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	15,  // 88: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	18,  // 89: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	26,  // 90: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	28,  // 91: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	31,  // 92: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	35,  // 93: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	39,  // 94: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	43,  // 95: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	48,  // 96: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	53,  // 97: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	58,  // 98: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	60,  // 99: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	63,  // 100: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	66,  // 101: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	68,  // 102: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	70,  // 103: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	72,  // 104: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	75,  // 105: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	77,  // 106: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	79,  // 107: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	84,  // 108: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	86,  // 109: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	88,  // 110: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	12,  // 111: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	14,  // 112: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	16,  // 113: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	19,  // 114: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	27,  // 115: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	29,  // 116: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	33,  // 117: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	36,  // 118: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	40,  // 119: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	44,  // 120: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	49,  // 121: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	56,  // 122: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	59,  // 123: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	61,  // 124: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	64,  // 125: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	67,  // 126: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	69,  // 127: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	71,  // 128: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	74,  // 129: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	76,  // 130: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	78,  // 131: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	80,  // 132: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	85,  // 133: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	87,  // 134: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	89,  // 135: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	111, // [111:136] is the sub-list for method output_type
-	86,  // [86:111] is the sub-list for method input_type
-	86,  // [86:86] is the sub-list for extension type_name
-	86,  // [86:86] is the sub-list for extension extendee
-	0,   // [0:86] is the sub-list for field type_name
+	18,  // 4: taffrail.v1.TopicSummary.statistics:type_name -> taffrail.v1.TopicStatistics
+	21,  // 5: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	98,  // 6: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
+	22,  // 7: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
+	23,  // 8: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
+	0,   // 9: taffrail.v1.ConfigEntry.source:type_name -> taffrail.v1.ConfigSource
+	25,  // 10: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
+	24,  // 11: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
+	1,   // 12: taffrail.v1.ReplicaDescription.state:type_name -> taffrail.v1.ReplicaState
+	26,  // 13: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
+	99,  // 14: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
+	97,  // 15: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	22,  // 16: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
+	11,  // 17: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
+	23,  // 18: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
+	33,  // 19: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
+	31,  // 20: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
+	35,  // 21: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
+	31,  // 22: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
+	100, // 23: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
+	101, // 24: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	40,  // 25: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
+	41,  // 26: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
+	38,  // 27: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
+	39,  // 28: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
+	2,   // 29: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
+	45,  // 30: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	44,  // 31: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
+	99,  // 32: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	3,   // 33: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
+	99,  // 34: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	48,  // 35: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
+	40,  // 36: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
+	50,  // 37: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
+	51,  // 38: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
+	102, // 39: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	101, // 40: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	49,  // 41: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
+	4,   // 42: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
+	5,   // 43: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
+	6,   // 44: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
+	101, // 45: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	54,  // 46: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
+	40,  // 47: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
+	17,  // 48: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
+	17,  // 49: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
+	55,  // 50: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
+	56,  // 51: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
+	23,  // 52: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
+	58,  // 53: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	31,  // 54: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
+	11,  // 55: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
+	59,  // 56: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
+	61,  // 57: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
+	31,  // 58: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
+	66,  // 59: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	100, // 60: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	58,  // 61: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	66,  // 62: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	31,  // 63: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	7,   // 64: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
+	31,  // 65: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	69,  // 66: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	31,  // 67: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	100, // 68: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	40,  // 69: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	31,  // 70: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	40,  // 71: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	31,  // 72: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	77,  // 73: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	45,  // 74: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	77,  // 75: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	45,  // 76: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	86,  // 77: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	8,   // 78: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
+	9,   // 79: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	86,  // 80: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	86,  // 81: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	85,  // 82: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	85,  // 83: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	87,  // 84: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	85,  // 85: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	87,  // 86: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	8,   // 87: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	9,   // 88: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	85,  // 89: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	85,  // 90: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	87,  // 91: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	10,  // 92: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	13,  // 93: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	15,  // 94: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	19,  // 95: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	27,  // 96: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	29,  // 97: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	32,  // 98: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	36,  // 99: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	42,  // 100: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	46,  // 101: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	52,  // 102: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	57,  // 103: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	62,  // 104: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	64,  // 105: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	67,  // 106: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	70,  // 107: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	72,  // 108: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	74,  // 109: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	76,  // 110: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	79,  // 111: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	81,  // 112: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	83,  // 113: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	88,  // 114: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	90,  // 115: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	92,  // 116: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	94,  // 117: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	12,  // 118: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	14,  // 119: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	16,  // 120: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	20,  // 121: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	28,  // 122: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	30,  // 123: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	34,  // 124: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	37,  // 125: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	43,  // 126: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	47,  // 127: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	53,  // 128: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	60,  // 129: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	63,  // 130: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	65,  // 131: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	68,  // 132: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	71,  // 133: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	73,  // 134: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	75,  // 135: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	78,  // 136: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	80,  // 137: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	82,  // 138: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	84,  // 139: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	89,  // 140: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	91,  // 141: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	93,  // 142: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	95,  // 143: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	118, // [118:144] is the sub-list for method output_type
+	92,  // [92:118] is the sub-list for method input_type
+	92,  // [92:92] is the sub-list for extension type_name
+	92,  // [92:92] is the sub-list for extension extendee
+	0,   // [0:92] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }
@@ -6503,14 +6986,14 @@ func file_taffrail_v1_admin_service_proto_init() {
 		return
 	}
 	file_taffrail_v1_log_service_proto_init()
-	file_taffrail_v1_admin_service_proto_msgTypes[12].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[13].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[15].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[22].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[24].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[26].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[30].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[40].OneofWrappers = []any{
+	file_taffrail_v1_admin_service_proto_msgTypes[14].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[16].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[23].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[25].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[27].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[33].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[44].OneofWrappers = []any{
 		(*ClusterEvent_Broker)(nil),
 		(*ClusterEvent_RemovedBrokerId)(nil),
 		(*ClusterEvent_Topic)(nil),
@@ -6518,27 +7001,27 @@ func file_taffrail_v1_admin_service_proto_init() {
 		(*ClusterEvent_Partition)(nil),
 		(*ClusterEvent_Controller)(nil),
 	}
-	file_taffrail_v1_admin_service_proto_msgTypes[42].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[43].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[44].OneofWrappers = []any{
+	file_taffrail_v1_admin_service_proto_msgTypes[46].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[47].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[48].OneofWrappers = []any{
 		(*PartitionReassignment_Target)(nil),
 		(*PartitionReassignment_Cancel)(nil),
 	}
-	file_taffrail_v1_admin_service_proto_msgTypes[48].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[49].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[52].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[53].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[55].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[56].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[57].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[67].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[59].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[60].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[61].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[71].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_admin_service_proto_rawDesc), len(file_taffrail_v1_admin_service_proto_rawDesc)),
 			NumEnums:      10,
-			NumMessages:   82,
+			NumMessages:   88,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

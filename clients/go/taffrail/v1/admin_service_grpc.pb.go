@@ -44,6 +44,7 @@ const (
 	AdminService_AlterAccess_FullMethodName                  = "/taffrail.v1.AdminService/AlterAccess"
 	AdminService_DescribeAccess_FullMethodName               = "/taffrail.v1.AdminService/DescribeAccess"
 	AdminService_CheckAccess_FullMethodName                  = "/taffrail.v1.AdminService/CheckAccess"
+	AdminService_DescribeCaller_FullMethodName               = "/taffrail.v1.AdminService/DescribeCaller"
 )
 
 // AdminServiceClient is the client API for AdminService service.
@@ -75,6 +76,7 @@ type AdminServiceClient interface {
 	AlterAccess(ctx context.Context, in *AlterAccessRequest, opts ...grpc.CallOption) (*AlterAccessResponse, error)
 	DescribeAccess(ctx context.Context, in *DescribeAccessRequest, opts ...grpc.CallOption) (*DescribeAccessResponse, error)
 	CheckAccess(ctx context.Context, in *CheckAccessRequest, opts ...grpc.CallOption) (*CheckAccessResponse, error)
+	DescribeCaller(ctx context.Context, in *DescribeCallerRequest, opts ...grpc.CallOption) (*DescribeCallerResponse, error)
 }
 
 type adminServiceClient struct {
@@ -344,6 +346,16 @@ func (c *adminServiceClient) CheckAccess(ctx context.Context, in *CheckAccessReq
 	return out, nil
 }
 
+func (c *adminServiceClient) DescribeCaller(ctx context.Context, in *DescribeCallerRequest, opts ...grpc.CallOption) (*DescribeCallerResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DescribeCallerResponse)
+	err := c.cc.Invoke(ctx, AdminService_DescribeCaller_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServiceServer is the server API for AdminService service.
 // All implementations must embed UnimplementedAdminServiceServer
 // for forward compatibility.
@@ -373,6 +385,7 @@ type AdminServiceServer interface {
 	AlterAccess(context.Context, *AlterAccessRequest) (*AlterAccessResponse, error)
 	DescribeAccess(context.Context, *DescribeAccessRequest) (*DescribeAccessResponse, error)
 	CheckAccess(context.Context, *CheckAccessRequest) (*CheckAccessResponse, error)
+	DescribeCaller(context.Context, *DescribeCallerRequest) (*DescribeCallerResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
 }
 
@@ -457,6 +470,9 @@ func (UnimplementedAdminServiceServer) DescribeAccess(context.Context, *Describe
 }
 func (UnimplementedAdminServiceServer) CheckAccess(context.Context, *CheckAccessRequest) (*CheckAccessResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method CheckAccess not implemented")
+}
+func (UnimplementedAdminServiceServer) DescribeCaller(context.Context, *DescribeCallerRequest) (*DescribeCallerResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DescribeCaller not implemented")
 }
 func (UnimplementedAdminServiceServer) mustEmbedUnimplementedAdminServiceServer() {}
 func (UnimplementedAdminServiceServer) testEmbeddedByValue()                      {}
@@ -922,6 +938,24 @@ func _AdminService_CheckAccess_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_DescribeCaller_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DescribeCallerRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).DescribeCaller(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_DescribeCaller_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).DescribeCaller(ctx, req.(*DescribeCallerRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // AdminService_ServiceDesc is the grpc.ServiceDesc for AdminService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1024,6 +1058,10 @@ var AdminService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "CheckAccess",
 			Handler:    _AdminService_CheckAccess_Handler,
+		},
+		{
+			MethodName: "DescribeCaller",
+			Handler:    _AdminService_DescribeCaller_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

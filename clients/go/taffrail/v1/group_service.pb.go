@@ -1088,6 +1088,8 @@ type ListGroupsRequest struct {
 	PageSize      int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string                 `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	GroupIdPrefix string                 `protobuf:"bytes,3,opt,name=group_id_prefix,json=groupIdPrefix,proto3" json:"group_id_prefix,omitempty"`
+	Topic         string                 `protobuf:"bytes,4,opt,name=topic,proto3" json:"topic,omitempty"`
+	IncludeLag    bool                   `protobuf:"varint,5,opt,name=include_lag,json=includeLag,proto3" json:"include_lag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1143,10 +1145,25 @@ func (x *ListGroupsRequest) GetGroupIdPrefix() string {
 	return ""
 }
 
+func (x *ListGroupsRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *ListGroupsRequest) GetIncludeLag() bool {
+	if x != nil {
+		return x.IncludeLag
+	}
+	return false
+}
+
 type ListGroupsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Groups        []*GroupSummary        `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	Topic         string                 `protobuf:"bytes,3,opt,name=topic,proto3" json:"topic,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1195,12 +1212,20 @@ func (x *ListGroupsResponse) GetNextPageToken() string {
 	return ""
 }
 
+func (x *ListGroupsResponse) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
 type GroupSummary struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	Kind          GroupKind              `protobuf:"varint,2,opt,name=kind,proto3,enum=taffrail.v1.GroupKind" json:"kind,omitempty"`
 	State         GroupState             `protobuf:"varint,3,opt,name=state,proto3,enum=taffrail.v1.GroupState" json:"state,omitempty"`
 	MemberCount   int32                  `protobuf:"varint,4,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
+	Lag           *GroupLagSummary       `protobuf:"bytes,5,opt,name=lag,proto3" json:"lag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1263,6 +1288,81 @@ func (x *GroupSummary) GetMemberCount() int32 {
 	return 0
 }
 
+func (x *GroupSummary) GetLag() *GroupLagSummary {
+	if x != nil {
+		return x.Lag
+	}
+	return nil
+}
+
+type GroupLagSummary struct {
+	state                 protoimpl.MessageState `protogen:"open.v1"`
+	LagRecords            int64                  `protobuf:"varint,1,opt,name=lag_records,json=lagRecords,proto3" json:"lag_records,omitempty"`
+	LagTime               *durationpb.Duration   `protobuf:"bytes,2,opt,name=lag_time,json=lagTime,proto3" json:"lag_time,omitempty"`
+	PartitionCount        int32                  `protobuf:"varint,3,opt,name=partition_count,json=partitionCount,proto3" json:"partition_count,omitempty"`
+	UnknownPartitionCount int32                  `protobuf:"varint,4,opt,name=unknown_partition_count,json=unknownPartitionCount,proto3" json:"unknown_partition_count,omitempty"`
+	unknownFields         protoimpl.UnknownFields
+	sizeCache             protoimpl.SizeCache
+}
+
+func (x *GroupLagSummary) Reset() {
+	*x = GroupLagSummary{}
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GroupLagSummary) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GroupLagSummary) ProtoMessage() {}
+
+func (x *GroupLagSummary) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GroupLagSummary.ProtoReflect.Descriptor instead.
+func (*GroupLagSummary) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *GroupLagSummary) GetLagRecords() int64 {
+	if x != nil {
+		return x.LagRecords
+	}
+	return 0
+}
+
+func (x *GroupLagSummary) GetLagTime() *durationpb.Duration {
+	if x != nil {
+		return x.LagTime
+	}
+	return nil
+}
+
+func (x *GroupLagSummary) GetPartitionCount() int32 {
+	if x != nil {
+		return x.PartitionCount
+	}
+	return 0
+}
+
+func (x *GroupLagSummary) GetUnknownPartitionCount() int32 {
+	if x != nil {
+		return x.UnknownPartitionCount
+	}
+	return 0
+}
+
 type DescribeGroupRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
@@ -1274,7 +1374,7 @@ type DescribeGroupRequest struct {
 
 func (x *DescribeGroupRequest) Reset() {
 	*x = DescribeGroupRequest{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[15]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1386,7 @@ func (x *DescribeGroupRequest) String() string {
 func (*DescribeGroupRequest) ProtoMessage() {}
 
 func (x *DescribeGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[15]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1399,7 @@ func (x *DescribeGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeGroupRequest.ProtoReflect.Descriptor instead.
 func (*DescribeGroupRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{15}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *DescribeGroupRequest) GetGroupId() string {
@@ -1336,7 +1436,7 @@ type DescribeGroupResponse struct {
 
 func (x *DescribeGroupResponse) Reset() {
 	*x = DescribeGroupResponse{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[16]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1348,7 +1448,7 @@ func (x *DescribeGroupResponse) String() string {
 func (*DescribeGroupResponse) ProtoMessage() {}
 
 func (x *DescribeGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[16]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1361,7 +1461,7 @@ func (x *DescribeGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeGroupResponse.ProtoReflect.Descriptor instead.
 func (*DescribeGroupResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{16}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DescribeGroupResponse) GetGroup() *GroupSummary {
@@ -1411,7 +1511,7 @@ type GroupMember struct {
 
 func (x *GroupMember) Reset() {
 	*x = GroupMember{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[17]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1423,7 +1523,7 @@ func (x *GroupMember) String() string {
 func (*GroupMember) ProtoMessage() {}
 
 func (x *GroupMember) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[17]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1436,7 +1536,7 @@ func (x *GroupMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupMember.ProtoReflect.Descriptor instead.
 func (*GroupMember) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{17}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GroupMember) GetMemberId() string {
@@ -1480,7 +1580,7 @@ type GroupPartition struct {
 
 func (x *GroupPartition) Reset() {
 	*x = GroupPartition{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[18]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1492,7 +1592,7 @@ func (x *GroupPartition) String() string {
 func (*GroupPartition) ProtoMessage() {}
 
 func (x *GroupPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[18]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1505,7 +1605,7 @@ func (x *GroupPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupPartition.ProtoReflect.Descriptor instead.
 func (*GroupPartition) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{18}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GroupPartition) GetPosition() *GroupPosition {
@@ -1560,7 +1660,7 @@ type ResetGroupOffsetsRequest struct {
 
 func (x *ResetGroupOffsetsRequest) Reset() {
 	*x = ResetGroupOffsetsRequest{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[19]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1572,7 +1672,7 @@ func (x *ResetGroupOffsetsRequest) String() string {
 func (*ResetGroupOffsetsRequest) ProtoMessage() {}
 
 func (x *ResetGroupOffsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[19]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1585,7 +1685,7 @@ func (x *ResetGroupOffsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetGroupOffsetsRequest.ProtoReflect.Descriptor instead.
 func (*ResetGroupOffsetsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{19}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ResetGroupOffsetsRequest) GetGroupId() string {
@@ -1666,7 +1766,7 @@ type ResetGroupOffsetsResponse struct {
 
 func (x *ResetGroupOffsetsResponse) Reset() {
 	*x = ResetGroupOffsetsResponse{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[20]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1678,7 +1778,7 @@ func (x *ResetGroupOffsetsResponse) String() string {
 func (*ResetGroupOffsetsResponse) ProtoMessage() {}
 
 func (x *ResetGroupOffsetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[20]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1691,7 +1791,7 @@ func (x *ResetGroupOffsetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetGroupOffsetsResponse.ProtoReflect.Descriptor instead.
 func (*ResetGroupOffsetsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{20}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ResetGroupOffsetsResponse) GetResults() []*ResetResult {
@@ -1712,7 +1812,7 @@ type ResetResult struct {
 
 func (x *ResetResult) Reset() {
 	*x = ResetResult{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[21]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1724,7 +1824,7 @@ func (x *ResetResult) String() string {
 func (*ResetResult) ProtoMessage() {}
 
 func (x *ResetResult) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[21]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1737,7 +1837,7 @@ func (x *ResetResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetResult.ProtoReflect.Descriptor instead.
 func (*ResetResult) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{21}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ResetResult) GetPosition() *GroupPosition {
@@ -1771,7 +1871,7 @@ type DeleteGroupRequest struct {
 
 func (x *DeleteGroupRequest) Reset() {
 	*x = DeleteGroupRequest{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[22]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1883,7 @@ func (x *DeleteGroupRequest) String() string {
 func (*DeleteGroupRequest) ProtoMessage() {}
 
 func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[22]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +1896,7 @@ func (x *DeleteGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupRequest.ProtoReflect.Descriptor instead.
 func (*DeleteGroupRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{22}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteGroupRequest) GetGroupId() string {
@@ -1821,7 +1921,7 @@ type DeleteGroupResponse struct {
 
 func (x *DeleteGroupResponse) Reset() {
 	*x = DeleteGroupResponse{}
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1833,7 +1933,7 @@ func (x *DeleteGroupResponse) String() string {
 func (*DeleteGroupResponse) ProtoMessage() {}
 
 func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_group_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1846,7 +1946,7 @@ func (x *DeleteGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteGroupResponse.ProtoReflect.Descriptor instead.
 func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{23}
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{24}
 }
 
 var File_taffrail_v1_group_service_proto protoreflect.FileDescriptor
@@ -1931,20 +2031,31 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x128\n" +
 	"\tpositions\x18\x02 \x03(\v2\x1a.taffrail.v1.GroupPositionR\tpositions\">\n" +
 	"\x0eCommitResponse\x12,\n" +
-	"\aresults\x18\x01 \x03(\v2\x12.google.rpc.StatusR\aresults\"w\n" +
+	"\aresults\x18\x01 \x03(\v2\x12.google.rpc.StatusR\aresults\"\xae\x01\n" +
 	"\x11ListGroupsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\x12&\n" +
-	"\x0fgroup_id_prefix\x18\x03 \x01(\tR\rgroupIdPrefix\"o\n" +
+	"\x0fgroup_id_prefix\x18\x03 \x01(\tR\rgroupIdPrefix\x12\x14\n" +
+	"\x05topic\x18\x04 \x01(\tR\x05topic\x12\x1f\n" +
+	"\vinclude_lag\x18\x05 \x01(\bR\n" +
+	"includeLag\"\x85\x01\n" +
 	"\x12ListGroupsResponse\x121\n" +
 	"\x06groups\x18\x01 \x03(\v2\x19.taffrail.v1.GroupSummaryR\x06groups\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa7\x01\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x14\n" +
+	"\x05topic\x18\x03 \x01(\tR\x05topic\"\xd7\x01\n" +
 	"\fGroupSummary\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12*\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x16.taffrail.v1.GroupKindR\x04kind\x12-\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x17.taffrail.v1.GroupStateR\x05state\x12!\n" +
-	"\fmember_count\x18\x04 \x01(\x05R\vmemberCount\"m\n" +
+	"\fmember_count\x18\x04 \x01(\x05R\vmemberCount\x12.\n" +
+	"\x03lag\x18\x05 \x01(\v2\x1c.taffrail.v1.GroupLagSummaryR\x03lag\"\xc9\x01\n" +
+	"\x0fGroupLagSummary\x12\x1f\n" +
+	"\vlag_records\x18\x01 \x01(\x03R\n" +
+	"lagRecords\x124\n" +
+	"\blag_time\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\alagTime\x12'\n" +
+	"\x0fpartition_count\x18\x03 \x01(\x05R\x0epartitionCount\x126\n" +
+	"\x17unknown_partition_count\x18\x04 \x01(\x05R\x15unknownPartitionCount\"m\n" +
 	"\x14DescribeGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
@@ -2029,7 +2140,7 @@ func file_taffrail_v1_group_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_group_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_taffrail_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_taffrail_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
 var file_taffrail_v1_group_service_proto_goTypes = []any{
 	(Assignor)(0),                     // 0: taffrail.v1.Assignor
 	(GroupKind)(0),                    // 1: taffrail.v1.GroupKind
@@ -2049,28 +2160,29 @@ var file_taffrail_v1_group_service_proto_goTypes = []any{
 	(*ListGroupsRequest)(nil),         // 15: taffrail.v1.ListGroupsRequest
 	(*ListGroupsResponse)(nil),        // 16: taffrail.v1.ListGroupsResponse
 	(*GroupSummary)(nil),              // 17: taffrail.v1.GroupSummary
-	(*DescribeGroupRequest)(nil),      // 18: taffrail.v1.DescribeGroupRequest
-	(*DescribeGroupResponse)(nil),     // 19: taffrail.v1.DescribeGroupResponse
-	(*GroupMember)(nil),               // 20: taffrail.v1.GroupMember
-	(*GroupPartition)(nil),            // 21: taffrail.v1.GroupPartition
-	(*ResetGroupOffsetsRequest)(nil),  // 22: taffrail.v1.ResetGroupOffsetsRequest
-	(*ResetGroupOffsetsResponse)(nil), // 23: taffrail.v1.ResetGroupOffsetsResponse
-	(*ResetResult)(nil),               // 24: taffrail.v1.ResetResult
-	(*DeleteGroupRequest)(nil),        // 25: taffrail.v1.DeleteGroupRequest
-	(*DeleteGroupResponse)(nil),       // 26: taffrail.v1.DeleteGroupResponse
-	(*Position)(nil),                  // 27: taffrail.v1.Position
-	(*StartPosition)(nil),             // 28: taffrail.v1.StartPosition
-	(Delivery)(0),                     // 29: taffrail.v1.Delivery
-	(Compression)(0),                  // 30: taffrail.v1.Compression
-	(*ConsumedRecord)(nil),            // 31: taffrail.v1.ConsumedRecord
-	(*RecordBatch)(nil),               // 32: taffrail.v1.RecordBatch
-	(*status.Status)(nil),             // 33: google.rpc.Status
-	(*durationpb.Duration)(nil),       // 34: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),     // 35: google.protobuf.Timestamp
+	(*GroupLagSummary)(nil),           // 18: taffrail.v1.GroupLagSummary
+	(*DescribeGroupRequest)(nil),      // 19: taffrail.v1.DescribeGroupRequest
+	(*DescribeGroupResponse)(nil),     // 20: taffrail.v1.DescribeGroupResponse
+	(*GroupMember)(nil),               // 21: taffrail.v1.GroupMember
+	(*GroupPartition)(nil),            // 22: taffrail.v1.GroupPartition
+	(*ResetGroupOffsetsRequest)(nil),  // 23: taffrail.v1.ResetGroupOffsetsRequest
+	(*ResetGroupOffsetsResponse)(nil), // 24: taffrail.v1.ResetGroupOffsetsResponse
+	(*ResetResult)(nil),               // 25: taffrail.v1.ResetResult
+	(*DeleteGroupRequest)(nil),        // 26: taffrail.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil),       // 27: taffrail.v1.DeleteGroupResponse
+	(*Position)(nil),                  // 28: taffrail.v1.Position
+	(*StartPosition)(nil),             // 29: taffrail.v1.StartPosition
+	(Delivery)(0),                     // 30: taffrail.v1.Delivery
+	(Compression)(0),                  // 31: taffrail.v1.Compression
+	(*ConsumedRecord)(nil),            // 32: taffrail.v1.ConsumedRecord
+	(*RecordBatch)(nil),               // 33: taffrail.v1.RecordBatch
+	(*status.Status)(nil),             // 34: google.rpc.Status
+	(*durationpb.Duration)(nil),       // 35: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),     // 36: google.protobuf.Timestamp
 }
 var file_taffrail_v1_group_service_proto_depIdxs = []int32{
-	27, // 0: taffrail.v1.GroupPosition.position:type_name -> taffrail.v1.Position
-	28, // 1: taffrail.v1.Membership.start:type_name -> taffrail.v1.StartPosition
+	28, // 0: taffrail.v1.GroupPosition.position:type_name -> taffrail.v1.Position
+	29, // 1: taffrail.v1.Membership.start:type_name -> taffrail.v1.StartPosition
 	0,  // 2: taffrail.v1.Membership.assignor:type_name -> taffrail.v1.Assignor
 	3,  // 3: taffrail.v1.Membership.owned:type_name -> taffrail.v1.GroupPosition
 	4,  // 4: taffrail.v1.JoinRequest.open:type_name -> taffrail.v1.Membership
@@ -2087,53 +2199,55 @@ var file_taffrail_v1_group_service_proto_depIdxs = []int32{
 	3,  // 15: taffrail.v1.ConsumeRequest.resumed:type_name -> taffrail.v1.GroupPosition
 	3,  // 16: taffrail.v1.ConsumeRequest.seek:type_name -> taffrail.v1.GroupPosition
 	3,  // 17: taffrail.v1.ConsumeRequest.consumed:type_name -> taffrail.v1.GroupPosition
-	28, // 18: taffrail.v1.TopicReader.start:type_name -> taffrail.v1.StartPosition
+	29, // 18: taffrail.v1.TopicReader.start:type_name -> taffrail.v1.StartPosition
 	3,  // 19: taffrail.v1.TopicReader.positions:type_name -> taffrail.v1.GroupPosition
 	4,  // 20: taffrail.v1.ConsumeOpen.membership:type_name -> taffrail.v1.Membership
-	29, // 21: taffrail.v1.ConsumeOpen.delivery:type_name -> taffrail.v1.Delivery
-	30, // 22: taffrail.v1.ConsumeOpen.accept_compression:type_name -> taffrail.v1.Compression
+	30, // 21: taffrail.v1.ConsumeOpen.delivery:type_name -> taffrail.v1.Delivery
+	31, // 22: taffrail.v1.ConsumeOpen.accept_compression:type_name -> taffrail.v1.Compression
 	10, // 23: taffrail.v1.ConsumeOpen.reader:type_name -> taffrail.v1.TopicReader
 	3,  // 24: taffrail.v1.ConsumeResponse.next:type_name -> taffrail.v1.GroupPosition
 	7,  // 25: taffrail.v1.ConsumeResponse.joined:type_name -> taffrail.v1.Joined
 	8,  // 26: taffrail.v1.ConsumeResponse.changes:type_name -> taffrail.v1.AssignmentChanges
-	31, // 27: taffrail.v1.ConsumeResponse.records:type_name -> taffrail.v1.ConsumedRecord
-	32, // 28: taffrail.v1.ConsumeResponse.batches:type_name -> taffrail.v1.RecordBatch
+	32, // 27: taffrail.v1.ConsumeResponse.records:type_name -> taffrail.v1.ConsumedRecord
+	33, // 28: taffrail.v1.ConsumeResponse.batches:type_name -> taffrail.v1.RecordBatch
 	3,  // 29: taffrail.v1.ConsumeResponse.committed:type_name -> taffrail.v1.GroupPosition
 	3,  // 30: taffrail.v1.ConsumeResponse.sought:type_name -> taffrail.v1.GroupPosition
 	3,  // 31: taffrail.v1.CommitRequest.positions:type_name -> taffrail.v1.GroupPosition
-	33, // 32: taffrail.v1.CommitResponse.results:type_name -> google.rpc.Status
+	34, // 32: taffrail.v1.CommitResponse.results:type_name -> google.rpc.Status
 	17, // 33: taffrail.v1.ListGroupsResponse.groups:type_name -> taffrail.v1.GroupSummary
 	1,  // 34: taffrail.v1.GroupSummary.kind:type_name -> taffrail.v1.GroupKind
 	2,  // 35: taffrail.v1.GroupSummary.state:type_name -> taffrail.v1.GroupState
-	17, // 36: taffrail.v1.DescribeGroupResponse.group:type_name -> taffrail.v1.GroupSummary
-	20, // 37: taffrail.v1.DescribeGroupResponse.members:type_name -> taffrail.v1.GroupMember
-	21, // 38: taffrail.v1.DescribeGroupResponse.partitions:type_name -> taffrail.v1.GroupPartition
-	3,  // 39: taffrail.v1.GroupPartition.position:type_name -> taffrail.v1.GroupPosition
-	34, // 40: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
-	35, // 41: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
-	28, // 42: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
-	24, // 43: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
-	3,  // 44: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
-	33, // 45: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
-	9,  // 46: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
-	5,  // 47: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
-	13, // 48: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
-	15, // 49: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
-	18, // 50: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
-	22, // 51: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
-	25, // 52: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
-	12, // 53: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
-	6,  // 54: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
-	14, // 55: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
-	16, // 56: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
-	19, // 57: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
-	23, // 58: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
-	26, // 59: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
-	53, // [53:60] is the sub-list for method output_type
-	46, // [46:53] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	18, // 36: taffrail.v1.GroupSummary.lag:type_name -> taffrail.v1.GroupLagSummary
+	35, // 37: taffrail.v1.GroupLagSummary.lag_time:type_name -> google.protobuf.Duration
+	17, // 38: taffrail.v1.DescribeGroupResponse.group:type_name -> taffrail.v1.GroupSummary
+	21, // 39: taffrail.v1.DescribeGroupResponse.members:type_name -> taffrail.v1.GroupMember
+	22, // 40: taffrail.v1.DescribeGroupResponse.partitions:type_name -> taffrail.v1.GroupPartition
+	3,  // 41: taffrail.v1.GroupPartition.position:type_name -> taffrail.v1.GroupPosition
+	35, // 42: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
+	36, // 43: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
+	29, // 44: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
+	25, // 45: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
+	3,  // 46: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
+	34, // 47: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
+	9,  // 48: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
+	5,  // 49: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
+	13, // 50: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
+	15, // 51: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
+	19, // 52: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
+	23, // 53: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
+	26, // 54: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
+	12, // 55: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
+	6,  // 56: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
+	14, // 57: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
+	16, // 58: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
+	20, // 59: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
+	24, // 60: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
+	27, // 61: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
+	55, // [55:62] is the sub-list for method output_type
+	48, // [48:55] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_group_service_proto_init() }
@@ -2144,8 +2258,8 @@ func file_taffrail_v1_group_service_proto_init() {
 	file_taffrail_v1_log_service_proto_init()
 	file_taffrail_v1_records_proto_init()
 	file_taffrail_v1_group_service_proto_msgTypes[9].OneofWrappers = []any{}
-	file_taffrail_v1_group_service_proto_msgTypes[18].OneofWrappers = []any{}
-	file_taffrail_v1_group_service_proto_msgTypes[19].OneofWrappers = []any{
+	file_taffrail_v1_group_service_proto_msgTypes[19].OneofWrappers = []any{}
+	file_taffrail_v1_group_service_proto_msgTypes[20].OneofWrappers = []any{
 		(*ResetGroupOffsetsRequest_To)(nil),
 		(*ResetGroupOffsetsRequest_AgoMs)(nil),
 	}
@@ -2155,7 +2269,7 @@ func file_taffrail_v1_group_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_group_service_proto_rawDesc), len(file_taffrail_v1_group_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   24,
+			NumMessages:   25,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -188,16 +188,18 @@ class DeleteTopicResponse(_message.Message):
     def __init__(self, topic_id: _Optional[str] = ...) -> None: ...
 
 class ListTopicsRequest(_message.Message):
-    __slots__ = ("page_size", "page_token", "name_prefix", "include_internal")
+    __slots__ = ("page_size", "page_token", "name_prefix", "include_internal", "include_statistics")
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     NAME_PREFIX_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_INTERNAL_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_STATISTICS_FIELD_NUMBER: _ClassVar[int]
     page_size: int
     page_token: str
     name_prefix: str
     include_internal: bool
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., name_prefix: _Optional[str] = ..., include_internal: bool = ...) -> None: ...
+    include_statistics: bool
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., name_prefix: _Optional[str] = ..., include_internal: bool = ..., include_statistics: bool = ...) -> None: ...
 
 class ListTopicsResponse(_message.Message):
     __slots__ = ("topics", "next_page_token")
@@ -208,18 +210,42 @@ class ListTopicsResponse(_message.Message):
     def __init__(self, topics: _Optional[_Iterable[_Union[TopicSummary, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class TopicSummary(_message.Message):
-    __slots__ = ("topic", "topic_id", "partition_count", "replication_factor", "internal")
+    __slots__ = ("topic", "topic_id", "partition_count", "replication_factor", "internal", "statistics")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
     REPLICATION_FACTOR_FIELD_NUMBER: _ClassVar[int]
     INTERNAL_FIELD_NUMBER: _ClassVar[int]
+    STATISTICS_FIELD_NUMBER: _ClassVar[int]
     topic: str
     topic_id: str
     partition_count: int
     replication_factor: int
     internal: bool
-    def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partition_count: _Optional[int] = ..., replication_factor: _Optional[int] = ..., internal: bool = ...) -> None: ...
+    statistics: TopicStatistics
+    def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partition_count: _Optional[int] = ..., replication_factor: _Optional[int] = ..., internal: bool = ..., statistics: _Optional[_Union[TopicStatistics, _Mapping]] = ...) -> None: ...
+
+class TopicStatistics(_message.Message):
+    __slots__ = ("reported_partition_count", "under_replicated_partition_count", "leaderless_partition_count", "size_bytes", "offset_count", "appended_records", "received_bytes", "served_bytes", "counter_epoch")
+    REPORTED_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    UNDER_REPLICATED_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    LEADERLESS_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SIZE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_COUNT_FIELD_NUMBER: _ClassVar[int]
+    APPENDED_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    RECEIVED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    SERVED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    COUNTER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    reported_partition_count: int
+    under_replicated_partition_count: int
+    leaderless_partition_count: int
+    size_bytes: int
+    offset_count: int
+    appended_records: int
+    received_bytes: int
+    served_bytes: int
+    counter_epoch: int
+    def __init__(self, reported_partition_count: _Optional[int] = ..., under_replicated_partition_count: _Optional[int] = ..., leaderless_partition_count: _Optional[int] = ..., size_bytes: _Optional[int] = ..., offset_count: _Optional[int] = ..., appended_records: _Optional[int] = ..., received_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ..., counter_epoch: _Optional[int] = ...) -> None: ...
 
 class DescribeTopicRequest(_message.Message):
     __slots__ = ("topic", "topic_id", "page_size", "page_token", "include_progress")
@@ -433,11 +459,13 @@ class DeleteRecordsResult(_message.Message):
     def __init__(self, partition: _Optional[_Union[PartitionRef, _Mapping]] = ..., log_start_offset: _Optional[int] = ..., error: _Optional[_Union[_status_pb2.Status, _Mapping]] = ...) -> None: ...
 
 class DescribeClusterRequest(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("include_verdict",)
+    INCLUDE_VERDICT_FIELD_NUMBER: _ClassVar[int]
+    include_verdict: bool
+    def __init__(self, include_verdict: bool = ...) -> None: ...
 
 class DescribeClusterResponse(_message.Message):
-    __slots__ = ("cluster_id", "version", "active_controller_id", "controller_ids", "feature_level", "max_feature_level", "brokers", "health")
+    __slots__ = ("cluster_id", "version", "active_controller_id", "controller_ids", "feature_level", "max_feature_level", "brokers", "health", "verdict")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     ACTIVE_CONTROLLER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -446,6 +474,7 @@ class DescribeClusterResponse(_message.Message):
     MAX_FEATURE_LEVEL_FIELD_NUMBER: _ClassVar[int]
     BROKERS_FIELD_NUMBER: _ClassVar[int]
     HEALTH_FIELD_NUMBER: _ClassVar[int]
+    VERDICT_FIELD_NUMBER: _ClassVar[int]
     cluster_id: str
     version: _log_service_pb2.MetadataVersion
     active_controller_id: int
@@ -454,7 +483,24 @@ class DescribeClusterResponse(_message.Message):
     max_feature_level: int
     brokers: _containers.RepeatedCompositeFieldContainer[BrokerSummary]
     health: ClusterHealth
-    def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ..., active_controller_id: _Optional[int] = ..., controller_ids: _Optional[_Iterable[int]] = ..., feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerSummary, _Mapping]]] = ..., health: _Optional[_Union[ClusterHealth, _Mapping]] = ...) -> None: ...
+    verdict: HealthVerdict
+    def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ..., active_controller_id: _Optional[int] = ..., controller_ids: _Optional[_Iterable[int]] = ..., feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerSummary, _Mapping]]] = ..., health: _Optional[_Union[ClusterHealth, _Mapping]] = ..., verdict: _Optional[_Union[HealthVerdict, _Mapping]] = ...) -> None: ...
+
+class HealthVerdict(_message.Message):
+    __slots__ = ("healthy", "problems")
+    HEALTHY_FIELD_NUMBER: _ClassVar[int]
+    PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    healthy: bool
+    problems: _containers.RepeatedCompositeFieldContainer[HealthProblem]
+    def __init__(self, healthy: bool = ..., problems: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ...) -> None: ...
+
+class HealthProblem(_message.Message):
+    __slots__ = ("summary", "advice")
+    SUMMARY_FIELD_NUMBER: _ClassVar[int]
+    ADVICE_FIELD_NUMBER: _ClassVar[int]
+    summary: str
+    advice: str
+    def __init__(self, summary: _Optional[str] = ..., advice: _Optional[str] = ...) -> None: ...
 
 class BrokerSummary(_message.Message):
     __slots__ = ("broker_id", "broker_epoch", "address", "rack", "state", "read_only", "decommissioning", "out_of_sync_replica_count", "safe_to_remove", "removal_obstacle", "disk_problem")
@@ -563,10 +609,12 @@ class QuorumPeer(_message.Message):
     def __init__(self, node_id: _Optional[int] = ..., directory_id: _Optional[str] = ..., role: _Optional[_Union[QuorumRole, str]] = ..., raft_address: _Optional[str] = ..., api_address: _Optional[str] = ..., match_index: _Optional[int] = ..., lag_entries: _Optional[int] = ..., since_last_contact: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class DescribeBrokerRequest(_message.Message):
-    __slots__ = ("broker_id",)
+    __slots__ = ("broker_id", "include_settings")
     BROKER_ID_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_SETTINGS_FIELD_NUMBER: _ClassVar[int]
     broker_id: int
-    def __init__(self, broker_id: _Optional[int] = ...) -> None: ...
+    include_settings: bool
+    def __init__(self, broker_id: _Optional[int] = ..., include_settings: bool = ...) -> None: ...
 
 class DescribeBrokerResponse(_message.Message):
     __slots__ = ("broker",)
@@ -575,7 +623,7 @@ class DescribeBrokerResponse(_message.Message):
     def __init__(self, broker: _Optional[_Union[BrokerDescription, _Mapping]] = ...) -> None: ...
 
 class BrokerDescription(_message.Message):
-    __slots__ = ("summary", "endpoints", "directories", "min_feature_level", "max_feature_level", "software_version", "register_time", "controller", "replica_count", "leader_count", "applied_version")
+    __slots__ = ("summary", "endpoints", "directories", "min_feature_level", "max_feature_level", "software_version", "register_time", "controller", "replica_count", "leader_count", "applied_version", "settings")
     SUMMARY_FIELD_NUMBER: _ClassVar[int]
     ENDPOINTS_FIELD_NUMBER: _ClassVar[int]
     DIRECTORIES_FIELD_NUMBER: _ClassVar[int]
@@ -587,6 +635,7 @@ class BrokerDescription(_message.Message):
     REPLICA_COUNT_FIELD_NUMBER: _ClassVar[int]
     LEADER_COUNT_FIELD_NUMBER: _ClassVar[int]
     APPLIED_VERSION_FIELD_NUMBER: _ClassVar[int]
+    SETTINGS_FIELD_NUMBER: _ClassVar[int]
     summary: BrokerSummary
     endpoints: _containers.RepeatedCompositeFieldContainer[BrokerEndpoint]
     directories: _containers.RepeatedCompositeFieldContainer[DirectoryDescription]
@@ -598,7 +647,20 @@ class BrokerDescription(_message.Message):
     replica_count: int
     leader_count: int
     applied_version: _log_service_pb2.MetadataVersion
-    def __init__(self, summary: _Optional[_Union[BrokerSummary, _Mapping]] = ..., endpoints: _Optional[_Iterable[_Union[BrokerEndpoint, _Mapping]]] = ..., directories: _Optional[_Iterable[_Union[DirectoryDescription, _Mapping]]] = ..., min_feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., software_version: _Optional[str] = ..., register_time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., controller: bool = ..., replica_count: _Optional[int] = ..., leader_count: _Optional[int] = ..., applied_version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ...) -> None: ...
+    settings: _containers.RepeatedCompositeFieldContainer[BrokerSetting]
+    def __init__(self, summary: _Optional[_Union[BrokerSummary, _Mapping]] = ..., endpoints: _Optional[_Iterable[_Union[BrokerEndpoint, _Mapping]]] = ..., directories: _Optional[_Iterable[_Union[DirectoryDescription, _Mapping]]] = ..., min_feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., software_version: _Optional[str] = ..., register_time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., controller: bool = ..., replica_count: _Optional[int] = ..., leader_count: _Optional[int] = ..., applied_version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ..., settings: _Optional[_Iterable[_Union[BrokerSetting, _Mapping]]] = ...) -> None: ...
+
+class BrokerSetting(_message.Message):
+    __slots__ = ("name", "value", "source", "documentation")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
+    DOCUMENTATION_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    value: str
+    source: str
+    documentation: str
+    def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ..., source: _Optional[str] = ..., documentation: _Optional[str] = ...) -> None: ...
 
 class BrokerEndpoint(_message.Message):
     __slots__ = ("kind", "address")
@@ -1017,3 +1079,19 @@ class CheckAccessResponse(_message.Message):
     rule: AclRule
     enforced: bool
     def __init__(self, allowed: bool = ..., rule: _Optional[_Union[AclRule, _Mapping]] = ..., enforced: bool = ...) -> None: ...
+
+class DescribeCallerRequest(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class DescribeCallerResponse(_message.Message):
+    __slots__ = ("principal", "rules", "quota", "enforced")
+    PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
+    RULES_FIELD_NUMBER: _ClassVar[int]
+    QUOTA_FIELD_NUMBER: _ClassVar[int]
+    ENFORCED_FIELD_NUMBER: _ClassVar[int]
+    principal: str
+    rules: _containers.RepeatedCompositeFieldContainer[AclRule]
+    quota: PrincipalQuota
+    enforced: bool
+    def __init__(self, principal: _Optional[str] = ..., rules: _Optional[_Iterable[_Union[AclRule, _Mapping]]] = ..., quota: _Optional[_Union[PrincipalQuota, _Mapping]] = ..., enforced: bool = ...) -> None: ...

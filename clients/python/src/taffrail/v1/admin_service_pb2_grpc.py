@@ -159,6 +159,11 @@ class AdminServiceStub(object):
                 request_serializer=taffrail_dot_v1_dot_admin__service__pb2.CheckAccessRequest.SerializeToString,
                 response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.CheckAccessResponse.FromString,
                 _registered_method=True)
+        self.DescribeCaller = channel.unary_unary(
+                '/taffrail.v1.AdminService/DescribeCaller',
+                request_serializer=taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerResponse.FromString,
+                _registered_method=True)
 
 
 class AdminServiceServicer(object):
@@ -314,6 +319,12 @@ class AdminServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def DescribeCaller(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AdminServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -441,6 +452,11 @@ def add_AdminServiceServicer_to_server(servicer, server):
                     servicer.CheckAccess,
                     request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.CheckAccessRequest.FromString,
                     response_serializer=taffrail_dot_v1_dot_admin__service__pb2.CheckAccessResponse.SerializeToString,
+            ),
+            'DescribeCaller': grpc.unary_unary_rpc_method_handler(
+                    servicer.DescribeCaller,
+                    request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -1118,6 +1134,33 @@ class AdminService(object):
             '/taffrail.v1.AdminService/CheckAccess',
             taffrail_dot_v1_dot_admin__service__pb2.CheckAccessRequest.SerializeToString,
             taffrail_dot_v1_dot_admin__service__pb2.CheckAccessResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def DescribeCaller(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.AdminService/DescribeCaller',
+            taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerRequest.SerializeToString,
+            taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerResponse.FromString,
             options,
             channel_credentials,
             insecure,

@@ -211,34 +211,54 @@ class CommitResponse(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[_status_pb2.Status, _Mapping]]] = ...) -> None: ...
 
 class ListGroupsRequest(_message.Message):
-    __slots__ = ("page_size", "page_token", "group_id_prefix")
+    __slots__ = ("page_size", "page_token", "group_id_prefix", "topic", "include_lag")
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     GROUP_ID_PREFIX_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_LAG_FIELD_NUMBER: _ClassVar[int]
     page_size: int
     page_token: str
     group_id_prefix: str
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., group_id_prefix: _Optional[str] = ...) -> None: ...
+    topic: str
+    include_lag: bool
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., group_id_prefix: _Optional[str] = ..., topic: _Optional[str] = ..., include_lag: bool = ...) -> None: ...
 
 class ListGroupsResponse(_message.Message):
-    __slots__ = ("groups", "next_page_token")
+    __slots__ = ("groups", "next_page_token", "topic")
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
     groups: _containers.RepeatedCompositeFieldContainer[GroupSummary]
     next_page_token: str
-    def __init__(self, groups: _Optional[_Iterable[_Union[GroupSummary, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+    topic: str
+    def __init__(self, groups: _Optional[_Iterable[_Union[GroupSummary, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., topic: _Optional[str] = ...) -> None: ...
 
 class GroupSummary(_message.Message):
-    __slots__ = ("group_id", "kind", "state", "member_count")
+    __slots__ = ("group_id", "kind", "state", "member_count", "lag")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     MEMBER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    LAG_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     kind: GroupKind
     state: GroupState
     member_count: int
-    def __init__(self, group_id: _Optional[str] = ..., kind: _Optional[_Union[GroupKind, str]] = ..., state: _Optional[_Union[GroupState, str]] = ..., member_count: _Optional[int] = ...) -> None: ...
+    lag: GroupLagSummary
+    def __init__(self, group_id: _Optional[str] = ..., kind: _Optional[_Union[GroupKind, str]] = ..., state: _Optional[_Union[GroupState, str]] = ..., member_count: _Optional[int] = ..., lag: _Optional[_Union[GroupLagSummary, _Mapping]] = ...) -> None: ...
+
+class GroupLagSummary(_message.Message):
+    __slots__ = ("lag_records", "lag_time", "partition_count", "unknown_partition_count")
+    LAG_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    LAG_TIME_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    UNKNOWN_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    lag_records: int
+    lag_time: _duration_pb2.Duration
+    partition_count: int
+    unknown_partition_count: int
+    def __init__(self, lag_records: _Optional[int] = ..., lag_time: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., partition_count: _Optional[int] = ..., unknown_partition_count: _Optional[int] = ...) -> None: ...
 
 class DescribeGroupRequest(_message.Message):
     __slots__ = ("group_id", "page_size", "page_token")

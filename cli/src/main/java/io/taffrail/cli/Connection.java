@@ -6,12 +6,9 @@ import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.control.RemoteAdmin;
 import java.time.Duration;
-import java.util.Collection;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** Factory for clients of the cluster that {@code --bootstrap} names. */
 public final class Connection {
@@ -26,21 +23,22 @@ public final class Connection {
 
     /** Creates a client that is not connected yet. The caller closes it. */
     public TaffrailClient open() {
-        return openTo(bootstrap(List.of()), options.credentials());
+        return openTo(bootstrap(), options.credentials());
     }
 
     /**
      * Creates a client as {@link #open()} does, for a view that must not stop when one broker
      * hangs.
      *
-     * @param others addresses of more brokers, used if the given ones do not answer
      * @param requestTimeout maximum time for a request, including retries at other brokers
      */
-    public TaffrailClient open(Collection<String> others, Duration requestTimeout) {
-        return TaffrailClient.connect(
-                settings(bootstrap(others))
-                        .withCredentials(options.credentials())
-                        .withRequestTimeout(requestTimeout));
+    public TaffrailClient open(Duration requestTimeout) {
+        return TaffrailClient.connect(settings().withRequestTimeout(requestTimeout));
+    }
+
+    /** Returns the settings with which {@link #open()} connects. */
+    public ClientSettings settings() {
+        return settings(bootstrap()).withCredentials(options.credentials());
     }
 
     /** Makes one admin call with a new client, and waits for its result. */
@@ -50,8 +48,9 @@ public final class Connection {
         }
     }
 
-    private String bootstrap(Collection<String> others) {
-        return Stream.concat(options.bootstrap().stream().map(Object::toString), others.stream())
+    private String bootstrap() {
+        return options.bootstrap().stream()
+                .map(Object::toString)
                 .distinct()
                 .collect(Collectors.joining(","));
     }
@@ -61,7 +60,8 @@ public final class Connection {
         return TaffrailClient.connect(settings(bootstrap).withCredentials(credentials));
     }
 
-    private static ClientSettings settings(String bootstrap) {
+    /** Returns the settings of the command line for a cluster, without credentials. */
+    public static ClientSettings settings(String bootstrap) {
         return ClientSettings.of(bootstrap)
                 .withClientId("taffrail-cli")
                 .withConnectTimeout(CONNECT_TIMEOUT);

@@ -121,7 +121,8 @@ class ContractTest {
                         "FinalizeFeatureLevel",
                         "AlterAccess",
                         "DescribeAccess",
-                        "CheckAccess");
+                        "CheckAccess",
+                        "DescribeCaller");
     }
 
     @Test

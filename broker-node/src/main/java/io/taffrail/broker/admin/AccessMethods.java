@@ -8,14 +8,17 @@ import io.taffrail.api.v1.AlterAccessResponse;
 import io.taffrail.api.v1.CheckAccessRequest;
 import io.taffrail.api.v1.CheckAccessResponse;
 import io.taffrail.api.v1.DescribeAccessResponse;
+import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.security.SecurityConfig;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.PatternChecks;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.ResourceKind;
+import io.taffrail.model.access.Rights;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -103,11 +106,26 @@ final class AccessMethods {
         return view.catchUp(CATCH_UP).thenApply(image -> decide(image.access(), principal, needed));
     }
 
+    CompletableFuture<DescribeCallerResponse> caller() {
+        CallRights caller = CallRights.current();
+        Rights rights = caller.rights().get();
+        return CompletableFuture.completedFuture(
+                DescribeCallerResponse.newBuilder()
+                        .setPrincipal(caller.principal().orElse(""))
+                        .addAllRules(
+                                rights.rules().stream().map(AccessTranslator::toProto).toList())
+                        .setQuota(AccessTranslator.toProto(rights.quota()))
+                        .setEnforced(isEnforced())
+                        .build());
+    }
+
+    private boolean isEnforced() {
+        return security.filter(config -> !config.acceptsPlaintext()).isPresent();
+    }
+
     private CheckAccessResponse decide(AccessPolicy policy, String principal, Permission needed) {
         CheckAccessResponse.Builder response =
-                CheckAccessResponse.newBuilder()
-                        .setEnforced(
-                                security.filter(config -> !config.acceptsPlaintext()).isPresent());
+                CheckAccessResponse.newBuilder().setEnforced(isEnforced());
         if (security.filter(config -> config.isPrivileged(principal)).isPresent()) {
             return response.setAllowed(true).build();
         }

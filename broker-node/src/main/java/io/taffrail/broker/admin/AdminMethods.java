@@ -60,6 +60,7 @@ public final class AdminMethods {
                         view,
                         controller,
                         new DirectoryDescriptions(facts.nodeId(), directories),
+                        forwarding,
                         facts);
         this.access = new AccessMethods(view, controller, facts.security());
         this.quorum = new QuorumMethods(controller);
@@ -101,6 +102,7 @@ public final class AdminMethods {
                 unary(AdminServiceGrpc.getAlterAccessMethod(), access::alter),
                 unary(AdminServiceGrpc.getDescribeAccessMethod(), request -> access.describe()),
                 unary(AdminServiceGrpc.getCheckAccessMethod(), access::check),
+                unary(AdminServiceGrpc.getDescribeCallerMethod(), request -> access.caller()),
                 watchCluster.definition());
     }
 

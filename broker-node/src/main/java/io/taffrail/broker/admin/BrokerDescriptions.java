@@ -4,6 +4,7 @@ package io.taffrail.broker.admin;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.BrokerAddress;
+import io.taffrail.api.v1.BrokerSetting;
 import io.taffrail.api.v1.BrokerState;
 import io.taffrail.api.v1.BrokerSummary;
 import io.taffrail.model.HostPort;
@@ -39,6 +40,15 @@ final class BrokerDescriptions {
                 .setBrokerId(broker.brokerId())
                 .setAddress(address(broker))
                 .setRack(broker.rack().orElse(""))
+                .build();
+    }
+
+    static BrokerSetting setting(NodeSetting setting) {
+        return BrokerSetting.newBuilder()
+                .setName(setting.name())
+                .setValue(setting.value())
+                .setSource(setting.source())
+                .setDocumentation(setting.documentation())
                 .build();
     }
 

@@ -3,6 +3,7 @@ package io.taffrail.broker.admin;
 
 import com.google.protobuf.Timestamp;
 import io.taffrail.api.EndpointTranslator;
+import io.taffrail.api.HealthVerdicts;
 import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.BrokerDescription;
@@ -13,6 +14,8 @@ import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
+import io.taffrail.broker.forward.ForwardedCalls;
+import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.model.LogError;
@@ -22,26 +25,31 @@ import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** Methods of AdminService that describe the cluster, its controllers and its brokers. */
 final class ClusterQueries {
     private static final Duration QUORUM_AT_MOST = Duration.ofSeconds(5);
+    private static final Duration BROKER_AT_MOST = Duration.ofSeconds(1);
 
     private final ClusterView view;
     private final ActiveController controller;
     private final DirectoryDescriptions directories;
+    private final Forwarding forwarding;
     private final NodeFacts facts;
 
     ClusterQueries(
             ClusterView view,
             ActiveController controller,
             DirectoryDescriptions directories,
+            Forwarding forwarding,
             NodeFacts facts) {
         this.view = view;
         this.controller = controller;
         this.directories = directories;
+        this.forwarding = forwarding;
         this.facts = facts;
     }
 
@@ -62,7 +70,25 @@ final class ClusterQueries {
             response.addBrokers(
                     summary(broker, outOfSync, replicas.getOrDefault(broker.brokerId(), 0)));
         }
-        return CompletableFuture.completedFuture(response.build());
+        return request.getIncludeVerdict()
+                ? withVerdict(response.build())
+                : CompletableFuture.completedFuture(response.build());
+    }
+
+    /**
+     * Waits half of the client's time for the controller, because the verdict also works without
+     * it.
+     */
+    private CompletableFuture<DescribeClusterResponse> withVerdict(
+            DescribeClusterResponse cluster) {
+        DescribeQuorumResponse unknown = DescribeQuorumResponse.getDefaultInstance();
+        Duration atMost = CallDeadline.remaining(QUORUM_AT_MOST.multipliedBy(2)).dividedBy(2);
+        CompletableFuture<DescribeQuorumResponse> quorum =
+                cluster.hasActiveControllerId()
+                        ? controller.describeQuorum(atMost).exceptionally(thrown -> unknown)
+                        : CompletableFuture.completedFuture(unknown);
+        return quorum.thenApply(
+                found -> cluster.toBuilder().setVerdict(HealthVerdicts.of(cluster, found)).build());
     }
 
     private BrokerSummary summary(
@@ -110,8 +136,40 @@ final class ClusterQueries {
         BrokerEntry broker =
                 image.broker(request.getBrokerId())
                         .orElseThrow(() -> BrokerDescriptions.notRegistered(request.getBrokerId()));
-        return CompletableFuture.completedFuture(
-                DescribeBrokerResponse.newBuilder().setBroker(describe(broker, image)).build());
+        BrokerDescription.Builder description = describe(broker, image).toBuilder();
+        if (broker.brokerId() == facts.nodeId() && request.getIncludeSettings()) {
+            facts.settings()
+                    .forEach(
+                            setting ->
+                                    description.addSettings(BrokerDescriptions.setting(setting)));
+        }
+        return ownView(broker, request)
+                .thenApply(
+                        own -> {
+                            own.ifPresent(
+                                    its ->
+                                            description
+                                                    .clearDirectories()
+                                                    .addAllDirectories(its.getDirectoriesList())
+                                                    .setAppliedVersion(its.getAppliedVersion())
+                                                    .addAllSettings(its.getSettingsList()));
+                            return DescribeBrokerResponse.newBuilder()
+                                    .setBroker(description)
+                                    .build();
+                        });
+    }
+
+    /** Asks another broker about itself. Completes with empty if it does not answer. */
+    private CompletableFuture<Optional<BrokerDescription>> ownView(
+            BrokerEntry broker, DescribeBrokerRequest request) {
+        if (broker.brokerId() == facts.nodeId()
+                || ForwardedCalls.isForwarded()
+                || broker.apiAddress().isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        return forwarding
+                .describeBroker(request, BROKER_AT_MOST, broker.apiAddress().get())
+                .thenApply(answer -> answer.filter(BrokerDescription::hasAppliedVersion));
     }
 
     private BrokerDescription describe(BrokerEntry broker, MetadataImage image) {

@@ -20,7 +20,8 @@ public record NodeFacts(
         Supplier<List<Integer>> controllerIds,
         TopicDefaults topicDefaults,
         int maxRequestBytes,
-        Optional<SecurityConfig> security) {
+        Optional<SecurityConfig> security,
+        List<NodeSetting> settings) {
     private static final int REQUEST_OVERHEAD_BYTES = 4 << 10;
 
     /** Returns the maximum size of a batch that fits into a request with its other fields. */

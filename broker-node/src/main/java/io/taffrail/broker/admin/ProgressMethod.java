@@ -136,6 +136,8 @@ public final class ProgressMethod {
                             .setLagMs(TimeUnit.NANOSECONDS.toMillis(follower.behindNanos())));
         }
         return progress.setLogEndOffset(leader.logEndOffset())
+                .setReceivedBytes(leader.traffic().receivedBytes())
+                .setServedBytes(leader.traffic().servedBytes())
                 .setLogBytes(leader.logBytes(leader.logStartOffset()))
                 .build();
     }

@@ -7,6 +7,7 @@ import io.taffrail.api.v1.ListTopicsRequest;
 import io.taffrail.api.v1.ListTopicsResponse;
 import io.taffrail.api.v1.PartitionDescription;
 import io.taffrail.api.v1.TopicDescription;
+import io.taffrail.api.v1.TopicSummary;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.TopicId;
@@ -16,6 +17,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +30,9 @@ final class TopicQueries {
      * created it.
      */
     private static final Duration CATCH_UP = Duration.ofSeconds(1);
+
+    /** Number of partitions at which a page with statistics ends. */
+    private static final int PARTITIONS_ASKED = 20_000;
 
     private final ClusterView view;
     private final TopicDescriptions descriptions;
@@ -44,6 +49,8 @@ final class TopicQueries {
         MetadataImage image = view.image();
         ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
         List<NamePattern> visible = CallRights.current().visible(ResourceKind.TOPIC);
+        List<TopicImage> listed = new ArrayList<>();
+        List<PartitionEntry> asked = new ArrayList<>();
         String last = "";
         for (Map.Entry<String, TopicId> named : from(image, request, page).entrySet()) {
             String name = named.getKey();
@@ -56,14 +63,31 @@ final class TopicQueries {
                     || (topic.topic().internal() && !request.getIncludeInternal())) {
                 continue;
             }
-            if (response.getTopicsCount() == page.size()) {
+            if (listed.size() == page.size() || asked.size() >= PARTITIONS_ASKED) {
                 response.setNextPageToken(Page.tokenAfter(last));
                 break;
             }
-            response.addTopics(TopicDescriptions.summary(topic.topic(), topic.partitions().size()));
+            listed.add(topic);
+            if (request.getIncludeStatistics()) {
+                asked.addAll(topic.partitions());
+            }
             last = name;
         }
-        return CompletableFuture.completedFuture(response.build());
+        return progress.of(asked)
+                .thenApply(
+                        reports -> {
+                            for (TopicImage topic : listed) {
+                                TopicSummary.Builder summary =
+                                        TopicDescriptions.summary(
+                                                topic.topic(), topic.partitions().size())
+                                                .toBuilder();
+                                if (request.getIncludeStatistics()) {
+                                    summary.setStatistics(TopicSums.of(topic, reports));
+                                }
+                                response.addTopics(summary);
+                            }
+                            return response.build();
+                        });
     }
 
     private static Map<String, TopicId> from(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.config;
 
+import io.taffrail.broker.admin.NodeSetting;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -105,6 +106,20 @@ final class ConfigValues {
     /** Returns the value in effect. Must be called only if the key is {@link #sound}. */
     <T> T get(ConfigKey<T> key) {
         return key.type().parse(isGiven(key) ? winners.get(key.name()).value() : key.builtIn());
+    }
+
+    /** Returns all keys, ordered by name. */
+    List<NodeSetting> settings() {
+        return ConfigTable.names().stream()
+                .sorted()
+                .map(name -> setting(ConfigTable.named(name).orElseThrow()))
+                .toList();
+    }
+
+    private NodeSetting setting(ConfigKey<?> key) {
+        GivenValue given =
+                winners.getOrDefault(key.name(), new GivenValue(key.name(), key.builtIn(), ""));
+        return new NodeSetting(key.name(), given.value(), given.where(), key.documentation());
     }
 
     /** Returns key, value and source, for error messages. */

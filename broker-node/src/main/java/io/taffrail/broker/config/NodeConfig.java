@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.config;
 
+import io.taffrail.broker.admin.NodeSetting;
 import io.taffrail.broker.security.SecurityConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import java.util.Set;
  *     controller starts an election
  * @param sessionTimeout time without a heartbeat after which the controller fences a broker (P6)
  * @param security empty if the node has no certificate
+ * @param settings all keys as they were written, to show them
  */
 public record NodeConfig(
         int nodeId,
@@ -37,7 +39,8 @@ public record NodeConfig(
         LimitsConfig limits,
         LogFormat logFormat,
         TracesConfig traces,
-        Optional<SecurityConfig> security) {
+        Optional<SecurityConfig> security,
+        List<NodeSetting> settings) {
     public NodeConfig {
         roles = Set.copyOf(roles);
         controllers = List.copyOf(controllers);

@@ -38,7 +38,8 @@ record NodeConfigAssembly(ConfigValues values) {
                 new TracesConfig(
                         values.get(ConfigTable.TRACES_ENDPOINT),
                         values.get(ConfigTable.TRACES_RATIO)),
-                SecurityKeys.assemble(values));
+                SecurityKeys.assemble(values),
+                values.settings());
     }
 
     private GroupLimits groups() {

@@ -12,7 +12,9 @@ import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DeleteGroupResponse;
 import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.ListGroupsResponse;
 import io.taffrail.broker.coordinator.CommitChecks.Checked;
+import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Progress;
@@ -36,8 +38,10 @@ final class CoordinatorAnswers {
     private static final com.google.rpc.Status OK = com.google.rpc.Status.getDefaultInstance();
 
     private final CommitChecks checks;
+    private final ListedLags lags;
 
-    CoordinatorAnswers(CommitChecks checks) {
+    CoordinatorAnswers(CommitChecks checks, ListedLags lags) {
+        this.lags = lags;
         this.checks = checks;
     }
 
@@ -53,10 +57,8 @@ final class CoordinatorAnswers {
                             .thenApply(answer -> response.setCommit(answer).build());
             case LIST ->
                     coordinator
-                            .read(
-                                    state ->
-                                            GroupDescriptions.list(
-                                                    state, request.getList(), visible(request)))
+                            .read(state -> state)
+                            .thenCompose(state -> list(state, request))
                             .thenApply(answer -> response.setList(answer).build());
             case DESCRIBE ->
                     coordinator
@@ -76,6 +78,25 @@ final class CoordinatorAnswers {
                             LogFailure.invalidArgument(
                                     "request", "this broker does not know the request"));
         };
+    }
+
+    private CompletableFuture<ListGroupsResponse> list(
+            CoordinatorState state, AskCoordinatorRequest request) {
+        ListGroupsResponse groups =
+                GroupDescriptions.list(state, request.getList(), visible(request));
+        if (!request.getList().getIncludeLag()) {
+            return CompletableFuture.completedFuture(groups);
+        }
+        String only = request.getList().getTopic();
+        List<NamePattern> topics =
+                request.getVisibleTopicsList().stream().map(AccessTranslator::toModel).toList();
+        return lags.addTo(
+                groups,
+                state,
+                topic ->
+                        only.isEmpty()
+                                ? NamePattern.anyMatches(topics, topic)
+                                : topic.equals(only));
     }
 
     private static <T> CompletableFuture<T> fail(LogFailure why) {

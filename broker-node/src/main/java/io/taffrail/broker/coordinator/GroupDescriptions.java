@@ -30,6 +30,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Descriptions of groups, from the state of their coordinator. */
 final class GroupDescriptions {
@@ -44,17 +46,41 @@ final class GroupDescriptions {
     static ListGroupsResponse list(
             CoordinatorState state, ListGroupsRequest request, List<NamePattern> visible) {
         Page page = Page.of(request.getPageSize(), request.getPageToken());
-        ListGroupsResponse.Builder response = ListGroupsResponse.newBuilder();
+        ListGroupsResponse.Builder response =
+                ListGroupsResponse.newBuilder().setTopic(request.getTopic());
         state.table().groupIds().stream()
                 .filter(groupId -> groupId.startsWith(request.getGroupIdPrefix()))
                 .filter(groupId -> NamePattern.anyMatches(visible, groupId))
                 .filter(
                         groupId ->
                                 page.after().map(last -> groupId.compareTo(last) > 0).orElse(true))
+                .filter(
+                        groupId ->
+                                request.getTopic().isEmpty()
+                                        || reads(state, groupId, request.getTopic()))
                 .flatMap(groupId -> summary(state, groupId).stream())
                 .limit(page.size() + 1L)
                 .forEach(response::addGroups);
         return response.build();
+    }
+
+    private static boolean reads(CoordinatorState state, String groupId, String topic) {
+        return state.roster(groupId).topics().contains(topic)
+                || positions(state, groupId, topic::equals).findAny().isPresent();
+    }
+
+    /** Returns the partitions of some topics in which a group has a position, without lag. */
+    static Stream<GroupPartition> positions(
+            CoordinatorState state, String groupId, Predicate<String> topics) {
+        return state.table().claims(groupId).entrySet().stream()
+                .filter(claim -> claim.getValue().hasPosition())
+                .map(Map.Entry::getKey)
+                .filter(
+                        partition -> {
+                            String topic = topicName(state, partition);
+                            return !topic.isEmpty() && topics.test(topic);
+                        })
+                .map(partition -> toProto(state, groupId, partition));
     }
 
     private static Optional<GroupSummary> summary(CoordinatorState state, String groupId) {

@@ -3,6 +3,7 @@ package io.taffrail.broker.coordinator;
 
 import io.grpc.ServerMethodDefinition;
 import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.v1.CommitRequest;
@@ -21,6 +22,8 @@ import io.taffrail.broker.admin.MethodDefinitions;
 import io.taffrail.broker.admin.Page;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.stream.ServerStream;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.ResourceKind;
 import java.util.List;
 import java.util.NavigableMap;
@@ -90,22 +93,48 @@ final class GroupMethods {
     private CompletableFuture<ListGroupsResponse> list(ListGroupsRequest request) {
         Page page = Page.of(request.getPageSize(), request.getPageToken());
         if (!topic.exists()) {
-            return CompletableFuture.completedFuture(ListGroupsResponse.getDefaultInstance());
+            return CompletableFuture.completedFuture(
+                    ListGroupsResponse.newBuilder().setTopic(request.getTopic()).build());
         }
-        AskCoordinatorRequest question = showing(ResourceKind.GROUP).setList(request).build();
+        AskCoordinatorRequest question =
+                showing(ResourceKind.GROUP)
+                        .addAllVisibleTopics(showing(ResourceKind.TOPIC).getVisibleList())
+                        .setList(request)
+                        .build();
         return memory.during(0, RequestSizes.ofItems(page.size()), () -> list(question, page));
     }
 
     private CompletableFuture<ListGroupsResponse> list(AskCoordinatorRequest question, Page page) {
+        String topicName = question.getList().getTopic();
         TreeMap<String, GroupSummary> first = new TreeMap<>();
         CompletableFuture<?>[] answers = new CompletableFuture<?>[GroupTopic.PARTITIONS];
         for (int partition = 0; partition < answers.length; partition++) {
             answers[partition] =
                     router.ask(partition, question)
-                            .thenAccept(answer -> merge(answer.getList(), first, page));
+                            .thenAccept(
+                                    answer ->
+                                            merge(
+                                                    filtered(answer.getList(), topicName),
+                                                    first,
+                                                    page));
         }
         return CompletableFuture.allOf(answers)
-                .thenApply(all -> response(List.copyOf(first.values()), page));
+                .thenApply(
+                        all ->
+                                response(List.copyOf(first.values()), page).toBuilder()
+                                        .setTopic(topicName)
+                                        .build());
+    }
+
+    /** Refuses groups from a coordinator that has ignored the filter. */
+    private static ListGroupsResponse filtered(ListGroupsResponse answer, String topicName) {
+        if (answer.getGroupsCount() > 0 && !answer.getTopic().equals(topicName)) {
+            throw StatusTranslator.toException(
+                    LogFailure.of(
+                            LogError.NODE_TOO_OLD,
+                            "a broker cannot list the groups of a topic yet: upgrade all brokers"));
+        }
+        return answer;
     }
 
     /** Keeps the groups of the page, and one more that shows that there is another page. */

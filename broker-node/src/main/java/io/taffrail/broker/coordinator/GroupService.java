@@ -92,7 +92,11 @@ public final class GroupService {
                                 GroupTimeouts.DEFAULT,
                                 environment.rules()));
         figures = new GroupFigures(coordinators, leaders, counts, memory);
-        CoordinatorAnswers answers = new CoordinatorAnswers(new CommitChecks(cluster, views));
+        GroupLag lag = new GroupLag(leaders, environment.clock());
+        CoordinatorAnswers answers =
+                new CoordinatorAnswers(
+                        new CommitChecks(cluster, views),
+                        new ListedLags(lag, memory, environment.clock()));
         router =
                 new GroupRouter(
                         topic,
@@ -108,7 +112,7 @@ public final class GroupService {
                         router,
                         topic,
                         memory,
-                        new GroupLag(leaders, environment.clock()),
+                        lag,
                         new GroupResets(
                                 router, memory, offsets, views, cluster, environment.clock()),
                         environment.workers(),

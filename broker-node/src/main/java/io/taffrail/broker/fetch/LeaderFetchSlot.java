@@ -321,6 +321,7 @@ final class LeaderFetchSlot implements FetchSlot {
                 content.entries()
                         .map(entries -> StreamResponse.of(message, entries, charge))
                         .orElseGet(() -> StreamResponse.of(message, charge)));
+        leader.traffic().onServed(content.costBytes());
         parts.services().observer().served(content.costBytes(), content.costRecords());
         environment()
                 .traces()

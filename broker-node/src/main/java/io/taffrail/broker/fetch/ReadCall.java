@@ -296,6 +296,7 @@ final class ReadCall {
                 .setTopicId(leader.partition().topicId().toString());
         charge.ifPresent(held -> held.resize((int) responseBytes));
         release();
+        leader.traffic().onServed(responseBytes);
         services.observer().served(responseBytes, response.getRecordsCount());
         if (response.getRecordsCount() > 0) {
             services.environment()

@@ -16,8 +16,11 @@ import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.CoordinatorRef;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.BrokerDescription;
 import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.DeleteRecordsResponse;
+import io.taffrail.api.v1.DescribeBrokerRequest;
+import io.taffrail.api.v1.DescribeBrokerResponse;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -33,8 +36,10 @@ import io.taffrail.broker.peer.PeerChannels.Use;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
+import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -158,6 +163,31 @@ public final class Forwarding {
                                 .newCall(AdminServiceGrpc.getDeleteRecordsMethod(), within(atMost)),
                         request),
                 leader);
+    }
+
+    /** Asks a broker about itself. Completes with empty if it does not answer, and never fails. */
+    public CompletableFuture<Optional<BrokerDescription>> describeBroker(
+            DescribeBrokerRequest request, Duration atMost, HostPort address) {
+        CompletableFuture<Optional<BrokerDescription>> answer = new CompletableFuture<>();
+        Futures.addCallback(
+                ClientCalls.futureUnaryCall(
+                        ForwardedCalls.marking(peers.channel(address, PeerChannels.Use.CONTROL))
+                                .newCall(
+                                        AdminServiceGrpc.getDescribeBrokerMethod(), within(atMost)),
+                        request),
+                new FutureCallback<>() {
+                    @Override
+                    public void onSuccess(DescribeBrokerResponse response) {
+                        answer.complete(Optional.of(response.getBroker()));
+                    }
+
+                    @Override
+                    public void onFailure(Throwable failure) {
+                        answer.complete(Optional.empty());
+                    }
+                },
+                executor);
+        return answer;
     }
 
     /** Sends a request to the coordinator of consumer groups. The future never fails. */

@@ -196,7 +196,8 @@ final class BrokerServices implements AutoCloseable {
                         links.controllers()::ids,
                         config.topics().defaults(),
                         config.limits().api().maxRequestBytes(),
-                        config.security()),
+                        config.security(),
+                        config.settings()),
                 setting.threads().timer());
     }
 

@@ -40,6 +40,7 @@ import java.util.function.Consumer;
  */
 final class LeaderReplica implements PartitionLeader {
     private final PartitionLog log;
+    private final ClientTraffic traffic = new ClientTraffic();
     private final Clock clock;
     private final LeaderEpoch epoch;
     private final LogQueues queues;
@@ -147,6 +148,9 @@ final class LeaderReplica implements PartitionLeader {
             Acks acks,
             Duration timeout,
             BooleanSupplier wanted) {
+        for (ProducedBatch batch : batches) {
+            traffic.onReceived(batch.entryBytes());
+        }
         try {
             return appends.submit(batches, expectedBaseOffset, acks, timeout, wanted);
         } finally {
@@ -181,6 +185,11 @@ final class LeaderReplica implements PartitionLeader {
     @Override
     public List<LeaderState.Standing> followers() {
         return progress.standings();
+    }
+
+    @Override
+    public ClientTraffic traffic() {
+        return traffic;
     }
 
     @Override

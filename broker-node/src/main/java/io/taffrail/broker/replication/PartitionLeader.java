@@ -76,6 +76,9 @@ public interface PartitionLeader {
     /** Returns the queues in which all work waits that may block on the log. */
     LogQueues queues();
 
+    /** Returns the counters of this leadership. Readers add what they send to clients. */
+    ClientTraffic traffic();
+
     /**
      * Checks batches on the caller's thread, and appends them on another one. Never blocks.
      * Completes after the write, without waiting for an fsync or for followers, and before the next

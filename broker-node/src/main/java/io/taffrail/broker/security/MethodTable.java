@@ -101,7 +101,9 @@ final class MethodTable {
                         both(group(READ, q.getGroupId()), positions(q.getPositionsList(), image)),
                 Optional.of(q -> fromOutside((CommitRequest) q)),
                 Optional.empty());
-        filtered(GroupServiceGrpc.getListGroupsMethod());
+        query( // and its handler filters the groups
+                GroupServiceGrpc.getListGroupsMethod(),
+                q -> q.getTopic().isEmpty() ? List.of() : topic(DESCRIBE, q.getTopic()));
         query(GroupServiceGrpc.getDescribeGroupMethod(), q -> group(DESCRIBE, q.getGroupId()));
         change(
                 GroupServiceGrpc.getResetGroupOffsetsMethod(),
@@ -141,10 +143,13 @@ final class MethodTable {
     }
 
     private void cluster() {
+        query(AdminServiceGrpc.getDescribeCallerMethod(), q -> List.of());
+        query(
+                AdminServiceGrpc.getDescribeBrokerMethod(),
+                q -> List.of(Permission.onCluster(q.getIncludeSettings() ? ADMIN : DESCRIBE)));
         Stream.of(
                         AdminServiceGrpc.getDescribeClusterMethod(),
                         AdminServiceGrpc.getDescribeQuorumMethod(),
-                        AdminServiceGrpc.getDescribeBrokerMethod(),
                         AdminServiceGrpc.getWatchClusterMethod(),
                         AdminServiceGrpc.getPlanReassignmentMethod(),
                         AdminServiceGrpc.getListReassignmentsMethod(),

@@ -223,7 +223,7 @@ class ClusterQueriesTest {
     }
 
     @Test
-    void describesAnotherBrokerWithoutItsDiskUsage() {
+    void describesABrokerThatDoesNotAnswerWithoutItsDiskUsage() {
         BrokerDescription broker = describe(2);
 
         assertThat(broker.getController()).isFalse();
@@ -231,6 +231,22 @@ class ClusterQueriesTest {
         assertThat(broker.getDirectories(0).getReplicaCount()).isEqualTo(4);
         assertThat(broker.getDirectories(0).getState())
                 .isEqualTo(DirectoryState.DIRECTORY_STATE_UNSPECIFIED);
+    }
+
+    @Test
+    void sendsSettingsAndTheVerdictOnlyOnRequest() {
+        DescribeBrokerRequest settings =
+                DescribeBrokerRequest.newBuilder().setBrokerId(1).setIncludeSettings(true).build();
+        DescribeClusterRequest verdict =
+                DescribeClusterRequest.newBuilder().setIncludeVerdict(true).build();
+        api.controller.willFail(Status.UNAVAILABLE.asRuntimeException());
+
+        assertThat(describe(1).getSettingsList()).isEmpty();
+        assertThat(admin.describeBroker(settings).getBroker().getSettings(0).getSource())
+                .isEqualTo("--set");
+        assertThat(admin.describeCluster(DescribeClusterRequest.getDefaultInstance()).hasVerdict())
+                .isFalse();
+        assertThat(admin.describeCluster(verdict).getVerdict().getProblemsList()).isNotEmpty();
     }
 
     @Test

@@ -4,6 +4,7 @@ package io.taffrail.broker.admin;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.AppendTicket;
+import io.taffrail.broker.replication.ClientTraffic;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
@@ -25,6 +26,7 @@ import java.util.function.BooleanSupplier;
 /** Leader that has offsets but no log. It can only delete records. */
 final class FakeLeader implements PartitionLeader {
     private final TopicPartition partition;
+    private final ClientTraffic traffic = new ClientTraffic();
     private final long highWatermark;
     private final CompletableFuture<Void> followersHaveIt;
     private volatile long logStart;
@@ -65,6 +67,11 @@ final class FakeLeader implements PartitionLeader {
     @Override
     public List<LeaderState.Standing> followers() {
         return followers;
+    }
+
+    @Override
+    public ClientTraffic traffic() {
+        return traffic;
     }
 
     @Override

@@ -175,7 +175,15 @@ final class NodeConfigTest {
                                         ProducerLimit.auto()),
                                 LogFormat.TEXT,
                                 new TracesConfig(Optional.empty(), 1),
-                                Optional.empty()));
+                                Optional.empty(),
+                                sets().settings()));
+    }
+
+    @Test
+    void showsEachKeyWithItsSourceButNoSecretOfAUrl() throws ConfigException {
+        assertThat(sets("traces.endpoint=http://me:secret@collector:4318/v1?key=secret").settings())
+                .extracting(each -> each.name() + "=" + each.value() + " " + each.source())
+                .contains("node.id=0 ", "traces.endpoint=http://collector:4318/v1 --set");
     }
 
     @Test
@@ -239,7 +247,8 @@ final class NodeConfigTest {
                                 LogFormat.JSON,
                                 new TracesConfig(
                                         Optional.of(URI.create("https://otel:4318")), 0.25),
-                                Optional.of(everySecurityKey())));
+                                Optional.of(everySecurityKey()),
+                                config.settings()));
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.admin.AdminMethods;
 import io.taffrail.broker.admin.DirectoryReport;
 import io.taffrail.broker.admin.NodeFacts;
+import io.taffrail.broker.admin.NodeSetting;
 import io.taffrail.broker.admin.ProgressMethod;
 import io.taffrail.broker.admin.ProgressReports;
 import io.taffrail.broker.admin.WatchTopicsMethod;
@@ -51,7 +52,7 @@ public final class ApiFixture implements AutoCloseable {
     public final ConcurrentLinkedQueue<String> endedCalls = new ConcurrentLinkedQueue<>();
     public final ApiServer server;
     private final ScheduledExecutorService executor = Executors.newScheduledThreadPool(2);
-    private final PeerChannels peers = new PeerChannels(new NettyChannelFactory());
+    private final PeerChannels peers = new PeerChannels(ApiFixture::openOnLoopback);
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final ManagedChannel channel;
 
@@ -96,7 +97,17 @@ public final class ApiFixture implements AutoCloseable {
                 () -> List.of(1, 3),
                 new TopicDefaults(Map.of(TopicSetting.RETENTION_MS, "1000")),
                 16 << 20,
-                Optional.empty());
+                Optional.empty(),
+                List.of(new NodeSetting("rack", "a", "--set", "Zone.")));
+    }
+
+    /**
+     * Keeps calls to the made-up addresses of sample brokers on this machine, where they are
+     * refused.
+     */
+    private static ManagedChannel openOnLoopback(HostPort address) {
+        return new NettyChannelFactory()
+                .open(address.host().equals(LOOPBACK.host()) ? address : LOOPBACK);
     }
 
     private static List<DirectoryReport.Directory> directories() {

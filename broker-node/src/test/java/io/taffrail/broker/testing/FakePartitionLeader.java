@@ -4,6 +4,7 @@ package io.taffrail.broker.testing;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.AppendTicket;
+import io.taffrail.broker.replication.ClientTraffic;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.AppendResult;
@@ -45,6 +46,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class FakePartitionLeader implements PartitionLeader, AutoCloseable {
     private final PartitionLog log;
+    private final ClientTraffic traffic = new ClientTraffic();
     private final LogQueues queues = new LogQueues(ForkJoinPool.commonPool());
     private final int leaderEpoch;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -373,6 +375,11 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     @Override
     public List<LeaderState.Standing> followers() {
         return List.of();
+    }
+
+    @Override
+    public ClientTraffic traffic() {
+        return traffic;
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.AccessCheck;
+import io.taffrail.client.admin.Caller;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.access.AccessChange;
@@ -47,6 +48,26 @@ public final class AclCommand {
         Table table = new Table("PRINCIPAL", "OPERATION", "RESOURCE");
         Reply.values(rules)
                 .forEach(rule -> table.row(rule.principal(), rule.operation(), rule.resource()));
+        table.writeTo(streams.out());
+    }
+
+    @Command(
+            name = "whoami",
+            description = "Show your own principal, and the rules that apply to it.")
+    void whoami(@Mixin OutputOption output) throws IOException {
+        Reply<Caller> reply = connection.ask(admin -> admin.access().caller());
+        if (output.json()) {
+            ProtoJson.print(streams.out(), reply);
+            return;
+        }
+        Caller caller = reply.value();
+        String name =
+                caller.principal().isEmpty()
+                        ? "a node, or a client without TLS"
+                        : caller.principal();
+        streams.out().write((PlainText.line(name) + "\n\n").getBytes(UTF_8));
+        Table table = new Table("OPERATION", "RESOURCE");
+        caller.rules().forEach(rule -> table.row(rule.operation(), rule.resource()));
         table.writeTo(streams.out());
     }
 

@@ -3,6 +3,7 @@ package io.taffrail.cli.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
@@ -11,15 +12,18 @@ import io.taffrail.cli.Table;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.BrokerEndpoint;
+import io.taffrail.client.admin.BrokerSetting;
 import io.taffrail.client.admin.DirectoryDescription;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
+import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code taffrail broker describe}. */
@@ -35,6 +39,11 @@ final class BrokerDescribeCommand implements Callable<Integer> {
     @Parameters(paramLabel = "ID", converter = IdOption.class, description = "The broker's id.")
     private int brokerId;
 
+    @Option(
+            names = "--settings",
+            description = "List the node's configuration instead, with the source of each value.")
+    private boolean settings;
+
     BrokerDescribeCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -42,6 +51,10 @@ final class BrokerDescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if (settings) {
+            writeSettings(connection.ask(admin -> admin.cluster().settings(brokerId)));
+            return ExitCode.OK;
+        }
         Reply<BrokerDescription> broker =
                 connection.ask(admin -> admin.cluster().describeBroker(brokerId));
         if (output.json()) {
@@ -50,6 +63,24 @@ final class BrokerDescribeCommand implements Callable<Integer> {
             writeTables(broker.value());
         }
         return ExitCode.OK;
+    }
+
+    private void writeSettings(List<Reply<BrokerSetting>> all) throws IOException {
+        if (all.isEmpty()) {
+            throw new CommandFailedException(
+                    "broker %d does not answer, or has a version that cannot show its settings"
+                            .formatted(brokerId));
+        }
+        if (output.json()) {
+            ProtoJson.print(streams.out(), all);
+            return;
+        }
+        Table table = new Table("SETTING", "VALUE", "SOURCE");
+        for (BrokerSetting each : Reply.values(all)) {
+            table.row(
+                    each.name(), each.value(), each.source().isEmpty() ? "default" : each.source());
+        }
+        table.writeTo(streams.out());
     }
 
     private void writeTables(BrokerDescription broker) throws IOException {

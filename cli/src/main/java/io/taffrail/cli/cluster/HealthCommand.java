@@ -13,6 +13,8 @@ import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.client.admin.HealthProblem;
+import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
@@ -41,7 +43,7 @@ final class HealthCommand implements Callable<Integer> {
     private static final Duration QUORUM_AT_MOST = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofMillis(500);
 
-    private record Finding(Reply<ClusterDescription> cluster, List<String> ailments) {}
+    private record Finding(Reply<HealthVerdict> cluster, List<String> ailments) {}
 
     private final Streams streams;
     private final Connection connection;
@@ -75,7 +77,7 @@ final class HealthCommand implements Callable<Integer> {
         if (output.json()) {
             writeJson(finding.cluster(), finding.ailments());
         } else {
-            writeText(finding.cluster().value(), finding.ailments());
+            writeText(finding.cluster().value().cluster(), finding.ailments());
         }
         return finding.ailments().isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
@@ -100,10 +102,11 @@ final class HealthCommand implements Callable<Integer> {
     }
 
     private Finding examine(RemoteAdmin admin) {
-        Reply<ClusterDescription> cluster = TaffrailClient.await(admin.cluster().describe());
+        Reply<HealthVerdict> cluster = TaffrailClient.await(admin.cluster().describeHealth());
         List<String> ailments =
-                new ArrayList<>(Ailments.of(cluster.value(), quorum(cluster.value(), admin)));
-        int joined = cluster.value().brokers().size();
+                new ArrayList<>(
+                        cluster.value().problems().stream().map(HealthProblem::toString).toList());
+        int joined = cluster.value().cluster().brokers().size();
         if (joined < brokers) {
             ailments.add(
                     "only %d of %d brokers have joined the cluster".formatted(joined, brokers));
@@ -155,8 +158,7 @@ final class HealthCommand implements Callable<Integer> {
         streams.out().write(text.toString().getBytes(UTF_8));
     }
 
-    private void writeJson(Reply<ClusterDescription> cluster, List<String> ailments)
-            throws IOException {
+    private void writeJson(Reply<HealthVerdict> cluster, List<String> ailments) throws IOException {
         JsonLines.print(
                 streams.out(),
                 json -> {

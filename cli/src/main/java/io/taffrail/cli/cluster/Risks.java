@@ -22,6 +22,8 @@ import java.util.stream.Stream;
  * @param warnings outages that this cluster has at each restart, even when it is healthy
  */
 record Risks(List<String> obstacles, List<String> warnings) {
+    private static final Duration SILENCE = Duration.ofSeconds(10);
+
     static final Risks NONE = new Risks(List.of(), List.of());
 
     Risks and(Risks more) {
@@ -92,7 +94,7 @@ record Risks(List<String> obstacles, List<String> warnings) {
     }
 
     private static boolean isRunning(QuorumPeer peer, ClusterDescription cluster) {
-        return peer.sinceLastContact().orElse(Duration.ZERO).compareTo(Ailments.SILENCE) <= 0
+        return peer.sinceLastContact().orElse(Duration.ZERO).compareTo(SILENCE) <= 0
                 && cluster.brokers().stream()
                         .noneMatch(
                                 broker ->

@@ -6,10 +6,13 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.cli.topic.TopicName;
+import io.taffrail.client.admin.GroupLag;
 import io.taffrail.client.admin.GroupSummary;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -31,6 +34,16 @@ final class ListCommand implements Callable<Integer> {
             description = "List only groups whose names begin with TEXT.")
     private String prefix;
 
+    @Option(names = "--lag", description = "Show the lag of each group too.")
+    private boolean lag;
+
+    @Option(
+            names = "--topic",
+            paramLabel = "TOPIC",
+            converter = TopicName.class,
+            description = "List only groups that read TOPIC, with their lag in it.")
+    private String topic = "";
+
     ListCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -38,6 +51,10 @@ final class ListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if (lag || !topic.isEmpty()) {
+            showLags(connection.ask(admin -> admin.groups().listLags(prefix, topic)));
+            return ExitCode.OK;
+        }
         List<Reply<GroupSummary>> groups = connection.ask(admin -> admin.groups().list(prefix));
         if (output.json()) {
             ProtoJson.print(streams.out(), groups);
@@ -49,5 +66,25 @@ final class ListCommand implements Callable<Integer> {
         }
         table.writeTo(streams.out());
         return ExitCode.OK;
+    }
+
+    private void showLags(List<Reply<GroupLag>> groups) throws IOException {
+        if (output.json()) {
+            ProtoJson.print(streams.out(), groups);
+            return;
+        }
+        Table table =
+                new Table("GROUP", "STATE", "MEMBERS", "PARTITIONS", "UNKNOWN", "LAG", "LAG TIME");
+        for (GroupLag each : Reply.values(groups)) {
+            table.row(
+                    each.group().groupId(),
+                    GroupTables.state(each.group()),
+                    each.group().memberCount(),
+                    each.partitionCount(),
+                    each.unknownPartitionCount(),
+                    each.lagRecords(),
+                    GroupTables.time(Optional.of(each.lagTime())));
+        }
+        table.writeTo(streams.out());
     }
 }

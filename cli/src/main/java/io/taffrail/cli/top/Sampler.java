@@ -5,9 +5,7 @@ import io.taffrail.cli.Connection;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.admin.BrokerSummary;
-import io.taffrail.client.admin.ClusterDescription;
-import io.taffrail.client.admin.QuorumDescription;
+import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.control.RemoteAdmin;
@@ -19,8 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -34,19 +30,16 @@ final class Sampler implements AutoCloseable {
     /** Short, so that the view soon continues through another broker if one hangs. */
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(9);
 
-    private final Connection connection;
-    private Set<String> brokers = Set.of();
-    private volatile TaffrailClient client;
+    private final TaffrailClient client;
 
     Sampler(Connection connection) {
-        this.connection = connection;
-        this.client = connection.open();
+        this.client = connection.open(REQUEST_TIMEOUT);
     }
 
     /** Snapshot with the answers from which it was read, those about topics by name. */
     record Sample(
             Snapshot snapshot,
-            Reply<ClusterDescription> cluster,
+            Reply<HealthVerdict> cluster,
             Map<String, Reply<TopicDescription>> topics) {}
 
     /** Answer about a topic, with its time from {@link System#nanoTime}. */
@@ -54,15 +47,9 @@ final class Sampler implements AutoCloseable {
 
     /** Asks the cluster for its present state, and waits for the answers. */
     Sample take() {
-        Reply<ClusterDescription> reply =
-                TaffrailClient.await(RemoteAdmin.of(client.admin()).cluster().describe());
-        ClusterDescription cluster = reply.value();
-        connectThrough(cluster.brokers());
+        Reply<HealthVerdict> reply =
+                TaffrailClient.await(RemoteAdmin.of(client.admin()).cluster().describeHealth());
         Admin admin = client.admin();
-        Optional<CompletableFuture<QuorumDescription>> quorum =
-                cluster.activeControllerId().isPresent()
-                        ? Optional.of(admin.describeQuorum())
-                        : Optional.empty();
         List<TopicSummary> summaries = TaffrailClient.await(admin.listTopics("", true));
         List<Answer> found = new ArrayList<>();
         for (int from = 0; from < summaries.size(); from += TOPICS_AT_A_TIME) {
@@ -78,32 +65,9 @@ final class Sampler implements AutoCloseable {
             replies.put(answer.topic.value().topic(), answer.topic);
         }
         return new Sample(
-                new Snapshot(cluster, quorum.flatMap(Sampler::answered), topics), reply, replies);
-    }
-
-    /**
-     * Lets later calls use all brokers. Otherwise the view would stop with the broker whose address
-     * the user gave, although the rest of the cluster works.
-     */
-    private void connectThrough(List<BrokerSummary> all) {
-        Set<String> addresses = new TreeSet<>();
-        all.forEach(broker -> addresses.add(broker.address()));
-        if (!addresses.equals(brokers)) {
-            TaffrailClient before = client;
-            client = connection.open(addresses, REQUEST_TIMEOUT);
-            brokers = addresses;
-            before.close();
-        }
-    }
-
-    /** Waits for the controllers' state. Returns empty if the active controller has stopped. */
-    private static Optional<QuorumDescription> answered(
-            CompletableFuture<QuorumDescription> quorum) {
-        try {
-            return Optional.of(TaffrailClient.await(quorum));
-        } catch (TaffrailException e) {
-            return Optional.empty();
-        }
+                new Snapshot(reply.value().cluster(), reply.value().problems(), topics),
+                reply,
+                replies);
     }
 
     private CompletableFuture<Answer> topic(TopicSummary summary) {

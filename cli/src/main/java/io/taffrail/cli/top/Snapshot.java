@@ -2,19 +2,16 @@
 package io.taffrail.cli.top;
 
 import io.taffrail.client.admin.ClusterDescription;
-import io.taffrail.client.admin.QuorumDescription;
+import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.client.admin.TopicDescription;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * State of the cluster as one broker described it.
  *
- * @param quorum empty if the active controller did not answer
  * @param topics all topics, including internal ones, ordered by name
  */
-record Snapshot(
-        ClusterDescription cluster, Optional<QuorumDescription> quorum, List<Topic> topics) {
+record Snapshot(ClusterDescription cluster, List<HealthProblem> problems, List<Topic> topics) {
     Snapshot {
         topics = List.copyOf(topics);
     }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.top;
 
-import io.taffrail.cli.cluster.Ailments;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
 import io.taffrail.client.admin.ReplicaDescription;
@@ -62,7 +62,7 @@ record TopView(
         Map<Integer, Load> loads = Load.of(partitions);
         return new TopView(
                 now.cluster(),
-                Ailments.of(now.cluster(), now.quorum()),
+                now.problems().stream().map(HealthProblem::toString).toList(),
                 now.cluster().brokers().stream()
                         .map(b -> loads.getOrDefault(b.brokerId(), new Load()).of(b))
                         .toList(),

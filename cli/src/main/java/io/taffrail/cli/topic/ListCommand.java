@@ -6,6 +6,7 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
@@ -36,6 +37,9 @@ final class ListCommand implements Callable<Integer> {
             description = "List Taffrail's internal topics too. Their names begin with '__'.")
     private boolean internal;
 
+    @Option(names = "--sizes", description = "Ask the leaders for sizes and counters too.")
+    private boolean sizes;
+
     ListCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -43,8 +47,30 @@ final class ListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        show(connection.ask(admin -> admin.topics().listTopics(prefix, internal)));
+        if (sizes) {
+            showSizes(connection.ask(admin -> admin.topics().listStatistics(prefix, internal)));
+        } else {
+            show(connection.ask(admin -> admin.topics().listTopics(prefix, internal)));
+        }
         return ExitCode.OK;
+    }
+
+    private void showSizes(List<Reply<TopicStatistics>> topics) throws IOException {
+        if (output.json()) {
+            ProtoJson.print(streams.out(), topics);
+            return;
+        }
+        Table table = new Table("TOPIC", "PARTITIONS", "REPORTED", "REPLICAS", "OFFSETS", "BYTES");
+        for (TopicStatistics each : Reply.values(topics)) {
+            table.row(
+                    each.topic().topic(),
+                    each.topic().partitionCount(),
+                    each.reportedPartitionCount(),
+                    each.topic().replicationFactor(),
+                    each.offsetCount(),
+                    each.sizeBytes());
+        }
+        table.writeTo(streams.out());
     }
 
     private void show(List<Reply<TopicSummary>> topics) throws IOException {

@@ -5,6 +5,7 @@ import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.BrokerSummary.State;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.ClusterHealth;
+import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
 import io.taffrail.client.admin.ReplicaDescription;
@@ -45,7 +46,7 @@ final class Snapshots {
                         1,
                         IntStream.range(0, brokers).mapToObj(Snapshots::broker).toList(),
                         new ClusterHealth(topics.length, partitions, 0, 0, 0, 0, 0)),
-                Optional.empty(),
+                List.of(new HealthProblem("broker 2 is fenced", "start it")),
                 List.of(topics));
     }
 

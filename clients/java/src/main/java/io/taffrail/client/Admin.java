@@ -4,6 +4,8 @@ package io.taffrail.client;
 import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.ActiveController;
 import io.taffrail.client.admin.BrokerDescription;
+import io.taffrail.client.admin.BrokerSetting;
+import io.taffrail.client.admin.Caller;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
@@ -15,8 +17,10 @@ import io.taffrail.client.admin.Election;
 import io.taffrail.client.admin.ElectionResult;
 import io.taffrail.client.admin.FinalizedLevel;
 import io.taffrail.client.admin.GroupDescription;
+import io.taffrail.client.admin.GroupLag;
 import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.GroupSummary;
+import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.LostDisk;
 import io.taffrail.client.admin.NewController;
@@ -31,6 +35,7 @@ import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
@@ -305,6 +310,40 @@ public interface Admin {
 
     /** Returns whether a principal has a permission, and through which rule. */
     default CompletableFuture<AccessCheck> checkAccess(String principal, Permission permission) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Returns who this client is for the brokers, and what it may do. Needs no permission. */
+    default CompletableFuture<Caller> describeCaller() {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Returns whether the cluster is healthy, with the causes and remedies of its problems. */
+    default CompletableFuture<HealthVerdict> describeHealth() {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Returns a node's configuration, ordered by name, or an empty list if the broker does not
+     * answer. Needs ADMIN on the cluster. Fails with UNKNOWN_BROKER.
+     */
+    default CompletableFuture<List<BrokerSetting>> describeBrokerSettings(int brokerId) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Lists topics as {@link #listTopics(String, boolean)} does, with sizes and counters. */
+    default CompletableFuture<List<TopicStatistics>> listTopicStatistics(
+            String namePrefix, boolean includeInternal) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Lists consumer groups as {@link #listGroups} does, with their lag.
+     *
+     * @param topic lists only the groups that read this topic, with their lag in it; empty lists
+     *     all. Fails with NODE_TOO_OLD while a broker does not know this filter
+     */
+    default CompletableFuture<List<GroupLag>> listGroupLags(String idPrefix, String topic) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 }

@@ -14,12 +14,14 @@ import java.util.Optional;
  * @param tokenFile file with a bearer token, which counts before the certificate. If it has
  *     expired, operations wait for its renewal until their own time limit. A poll throws after
  *     {@link ClientSettings#requestTimeout}, and works again after the renewal.
+ * @param token bearer token that is never renewed, in place of a file
  */
 public record Credentials(
         Optional<Path> tlsCa,
         Optional<Path> tlsCert,
         Optional<Path> tlsKey,
-        Optional<Path> tokenFile) {
+        Optional<Path> tokenFile,
+        Optional<String> token) {
     /** No TLS and no identity. */
     public static final Credentials NONE =
             new Credentials(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
@@ -29,18 +31,35 @@ public record Credentials(
             throw new IllegalArgumentException(
                     "tls-cert and tls-key belong together: set both or none");
         }
+        if (token.isPresent() && (tokenFile.isPresent() || !token.get().matches("[!-~]+"))) {
+            throw new IllegalArgumentException(
+                    "expected one token without spaces, and no token file beside it");
+        }
+    }
+
+    /** Creates credentials that consist of files. */
+    public Credentials(
+            Optional<Path> tlsCa,
+            Optional<Path> tlsCert,
+            Optional<Path> tlsKey,
+            Optional<Path> tokenFile) {
+        this(tlsCa, tlsCert, tlsKey, tokenFile, Optional.empty());
     }
 
     public Credentials withCa(Path file) {
-        return new Credentials(Optional.of(file), tlsCert, tlsKey, tokenFile);
+        return new Credentials(Optional.of(file), tlsCert, tlsKey, tokenFile, token);
     }
 
     public Credentials withCertificate(Path certificate, Path key) {
-        return new Credentials(tlsCa, Optional.of(certificate), Optional.of(key), tokenFile);
+        return new Credentials(tlsCa, Optional.of(certificate), Optional.of(key), tokenFile, token);
     }
 
     public Credentials withTokenFile(Path file) {
         return new Credentials(tlsCa, tlsCert, tlsKey, Optional.of(file));
+    }
+
+    public Credentials withToken(String bearer) {
+        return new Credentials(tlsCa, tlsCert, tlsKey, Optional.empty(), Optional.of(bearer));
     }
 
     /**
@@ -48,8 +67,20 @@ public record Credentials(
      * Two identities are never mixed.
      */
     public Credentials or(Credentials others) {
-        Credentials identity = tlsCert.isPresent() || tokenFile.isPresent() ? this : others;
+        Credentials identity =
+                tlsCert.isPresent() || tokenFile.isPresent() || token.isPresent() ? this : others;
         return new Credentials(
-                tlsCa.or(others::tlsCa), identity.tlsCert, identity.tlsKey, identity.tokenFile);
+                tlsCa.or(others::tlsCa),
+                identity.tlsCert,
+                identity.tlsKey,
+                identity.tokenFile,
+                identity.token);
+    }
+
+    /** Returns the files, but not the token. */
+    @Override
+    public String toString() {
+        return "Credentials[tlsCa=%s, tlsCert=%s, tlsKey=%s, tokenFile=%s]"
+                .formatted(tlsCa, tlsCert, tlsKey, tokenFile);
     }
 }

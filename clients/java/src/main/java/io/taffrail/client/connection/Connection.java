@@ -6,6 +6,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -103,6 +104,14 @@ public final class Connection implements AutoCloseable {
      */
     public HostPort doorOtherThan(HostPort doubted) {
         return metadata.doors().chooseOther(doubted);
+    }
+
+    /**
+     * Adds the brokers of a description to those that {@link #door} may return. A client that
+     * watches no topic would otherwise stop with its bootstrap addresses.
+     */
+    public void learnBrokers(List<HostPort> addresses) {
+        metadata.doors().learn(addresses);
     }
 
     /**

@@ -38,6 +38,7 @@ final class CredentialFiles implements ClientInterceptor {
 
     private final Reloading<SslContext> tls;
     private final Optional<Reloading<String>> token;
+    private final Optional<String> fixedToken;
     private final Set<Reloading<?>> failing = ConcurrentHashMap.newKeySet();
 
     private CredentialFiles(Credentials files) throws IOException {
@@ -47,6 +48,7 @@ final class CredentialFiles implements ClientInterceptor {
                                 .flatMap(Optional::stream)
                                 .toList(),
                         () -> context(files));
+        fixedToken = files.token().map(text -> "Bearer " + text);
         Optional<Path> tokenFile = files.tokenFile();
         token =
                 tokenFile.isEmpty()
@@ -104,7 +106,9 @@ final class CredentialFiles implements ClientInterceptor {
         return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
             @Override
             public void start(ClientCall.Listener<R> listener, Metadata headers) {
-                token.ifPresent(bearer -> headers.put(AUTHORIZATION, bearer.get()));
+                token.map(Reloading::get)
+                        .or(() -> fixedToken)
+                        .ifPresent(bearer -> headers.put(AUTHORIZATION, bearer));
                 super.start(listener, headers);
             }
         };

@@ -20,6 +20,7 @@ final class Doors {
     private final Supplier<Collection<HostPort>> brokers;
     private final BrokerChannels channels;
     private final AtomicInteger turn = new AtomicInteger();
+    private volatile List<HostPort> described = List.of();
 
     Doors(
             List<HostPort> bootstrap,
@@ -52,8 +53,12 @@ final class Doors {
         return open(all.stream()).orElseGet(this::choose);
     }
 
+    void learn(List<HostPort> addresses) {
+        described = addresses;
+    }
+
     private Stream<HostPort> all() {
-        return Stream.concat(bootstrap.stream(), brokers.get().stream());
+        return Stream.of(bootstrap, brokers.get(), described).flatMap(Collection::stream);
     }
 
     private Optional<HostPort> open(Stream<HostPort> candidates) {

@@ -7,7 +7,10 @@ import io.taffrail.api.v1.CheckAccessRequest;
 import io.taffrail.api.v1.CheckAccessResponse;
 import io.taffrail.api.v1.DescribeAccessRequest;
 import io.taffrail.api.v1.DescribeAccessResponse;
+import io.taffrail.api.v1.DescribeCallerRequest;
+import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.client.admin.AccessCheck;
+import io.taffrail.client.admin.Caller;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.access.AccessChange;
@@ -89,6 +92,23 @@ public final class AccessCalls {
                         request,
                         "cannot check the permission")
                 .thenApply(answer -> Reply.of(answer, AccessCalls::checked));
+    }
+
+    public CompletableFuture<Reply<Caller>> caller() {
+        return UnaryCall.read(
+                        connection,
+                        AdminServiceGrpc.getDescribeCallerMethod(),
+                        DescribeCallerRequest.getDefaultInstance(),
+                        "cannot describe the caller")
+                .thenApply(answer -> Reply.of(answer, AccessCalls::identified));
+    }
+
+    private static Caller identified(DescribeCallerResponse answer) {
+        return new Caller(
+                answer.getPrincipal(),
+                answer.getRulesList().stream().map(AccessTranslator::toModel).toList(),
+                AccessTranslator.toModel(answer.getQuota()),
+                answer.getEnforced());
     }
 
     private static AccessCheck checked(CheckAccessResponse answer) {

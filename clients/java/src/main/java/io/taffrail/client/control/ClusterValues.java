@@ -5,17 +5,22 @@ import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.BrokerEndpoint;
+import io.taffrail.client.admin.BrokerSetting;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.ClusterEvent;
 import io.taffrail.client.admin.ClusterHealth;
 import io.taffrail.client.admin.DirectoryDescription;
+import io.taffrail.client.admin.HealthProblem;
+import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.admin.QuorumPeer;
 import io.taffrail.client.admin.SharedNodeId;
+import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -36,6 +41,34 @@ final class ClusterValues {
                 cluster.getMaxFeatureLevel(),
                 cluster.getBrokersList().stream().map(ClusterValues::summary).toList(),
                 health(cluster.getHealth()));
+    }
+
+    static HealthVerdict verdict(DescribeClusterResponse cluster) {
+        return new HealthVerdict(
+                cluster(cluster),
+                cluster.getVerdict().getProblemsList().stream()
+                        .map(
+                                problem ->
+                                        new HealthProblem(
+                                                problem.getSummary(), problem.getAdvice()))
+                        .toList());
+    }
+
+    /** Returns the addresses of the brokers that serve clients. */
+    static List<HostPort> addresses(DescribeClusterResponse cluster) {
+        return cluster.getBrokersList().stream()
+                .filter(broker -> state(broker.getState()) == BrokerSummary.State.ACTIVE)
+                .filter(broker -> !broker.getAddress().isEmpty())
+                .map(broker -> HostPort.parse(broker.getAddress()))
+                .toList();
+    }
+
+    static BrokerSetting setting(io.taffrail.api.v1.BrokerSetting setting) {
+        return new BrokerSetting(
+                setting.getName(),
+                setting.getValue(),
+                setting.getSource(),
+                setting.getDocumentation());
     }
 
     static MetadataVersion version(io.taffrail.api.v1.MetadataVersion version) {

@@ -16,8 +16,10 @@ import io.taffrail.api.v1.ResetResult;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupKind;
+import io.taffrail.client.admin.GroupLag;
 import io.taffrail.client.admin.GroupMember;
 import io.taffrail.client.admin.GroupProgress;
 import io.taffrail.client.admin.GroupReset;
@@ -27,6 +29,7 @@ import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -38,6 +41,8 @@ import java.util.concurrent.TimeUnit;
 
 /** Admin calls about consumer groups. */
 public final class GroupCalls {
+    private static final int LARGEST_PAGE = 5_000;
+
     private final Connection connection;
 
     GroupCalls(Connection connection) {
@@ -45,19 +50,51 @@ public final class GroupCalls {
     }
 
     public CompletableFuture<List<Reply<GroupSummary>>> list(String prefix) {
+        return list(ListGroupsRequest.newBuilder().setGroupIdPrefix(prefix).build())
+                .thenApply(groups -> Reply.each(groups, GroupCalls::summary));
+    }
+
+    /** Asks for large pages, because each coordinator measures a whole page for each of them. */
+    public CompletableFuture<List<Reply<GroupLag>>> listLags(String prefix, String topic) {
+        return list(ListGroupsRequest.newBuilder()
+                        .setGroupIdPrefix(prefix)
+                        .setTopic(topic)
+                        .setIncludeLag(true)
+                        .setPageSize(LARGEST_PAGE)
+                        .build())
+                .thenApply(groups -> Reply.each(groups, GroupCalls::lag));
+    }
+
+    private CompletableFuture<List<io.taffrail.api.v1.GroupSummary>> list(
+            ListGroupsRequest request) {
         return Pages.all(
                         token ->
                                 UnaryCall.read(
                                         connection,
                                         GroupServiceGrpc.getListGroupsMethod(),
-                                        ListGroupsRequest.newBuilder()
-                                                .setGroupIdPrefix(prefix)
-                                                .setPageToken(token)
-                                                .build(),
+                                        request.toBuilder().setPageToken(token).build(),
                                         "cannot list consumer groups"),
                         ListGroupsResponse::getNextPageToken)
-                .thenApply(pages -> Pages.join(pages, ListGroupsResponse::getGroupsList))
-                .thenApply(groups -> Reply.each(groups, GroupCalls::summary));
+                .thenApply(pages -> Pages.join(pages, page -> filtered(page, request.getTopic())));
+    }
+
+    private static List<io.taffrail.api.v1.GroupSummary> filtered(
+            ListGroupsResponse page, String topic) {
+        if (!page.getTopic().equals(topic)) {
+            throw TaffrailException.of(
+                    LogError.NODE_TOO_OLD,
+                    "a broker cannot list the groups of a topic yet: upgrade all brokers");
+        }
+        return page.getGroupsList();
+    }
+
+    private static GroupLag lag(io.taffrail.api.v1.GroupSummary group) {
+        return new GroupLag(
+                summary(group),
+                group.getLag().getLagRecords(),
+                TopicValues.duration(group.getLag().getLagTime()),
+                group.getLag().getPartitionCount(),
+                group.getLag().getUnknownPartitionCount());
     }
 
     private static GroupSummary summary(io.taffrail.api.v1.GroupSummary group) {

@@ -6,6 +6,8 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.ActiveController;
 import io.taffrail.client.admin.BrokerDescription;
+import io.taffrail.client.admin.BrokerSetting;
+import io.taffrail.client.admin.Caller;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
@@ -17,8 +19,10 @@ import io.taffrail.client.admin.Election;
 import io.taffrail.client.admin.ElectionResult;
 import io.taffrail.client.admin.FinalizedLevel;
 import io.taffrail.client.admin.GroupDescription;
+import io.taffrail.client.admin.GroupLag;
 import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.GroupSummary;
+import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.LostDisk;
 import io.taffrail.client.admin.NewController;
@@ -33,6 +37,7 @@ import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.model.TopicId;
@@ -275,5 +280,31 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<AccessCheck> checkAccess(String principal, Permission permission) {
         return access.check(principal, permission).thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<Caller> describeCaller() {
+        return access.caller().thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<HealthVerdict> describeHealth() {
+        return cluster.describeHealth().thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<List<BrokerSetting>> describeBrokerSettings(int brokerId) {
+        return cluster.settings(brokerId).thenApply(Reply::values);
+    }
+
+    @Override
+    public CompletableFuture<List<TopicStatistics>> listTopicStatistics(
+            String namePrefix, boolean includeInternal) {
+        return topics.listStatistics(namePrefix, includeInternal).thenApply(Reply::values);
+    }
+
+    @Override
+    public CompletableFuture<List<GroupLag>> listGroupLags(String idPrefix, String topic) {
+        return groups.listLags(idPrefix, topic).thenApply(Reply::values);
     }
 }

@@ -21,6 +21,7 @@ import io.taffrail.client.admin.DeletedRecords;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
@@ -73,6 +74,18 @@ public final class TopicCalls {
 
     public CompletableFuture<List<Reply<TopicSummary>>> listTopics(
             String namePrefix, boolean includeInternal) {
+        return list(namePrefix, includeInternal, false)
+                .thenApply(topics -> Reply.each(topics, TopicValues::summary));
+    }
+
+    public CompletableFuture<List<Reply<TopicStatistics>>> listStatistics(
+            String namePrefix, boolean includeInternal) {
+        return list(namePrefix, includeInternal, true)
+                .thenApply(topics -> Reply.each(topics, TopicValues::statistics));
+    }
+
+    private CompletableFuture<List<io.taffrail.api.v1.TopicSummary>> list(
+            String namePrefix, boolean includeInternal, boolean includeStatistics) {
         return Pages.all(
                         token ->
                                 UnaryCall.read(
@@ -81,12 +94,12 @@ public final class TopicCalls {
                                         ListTopicsRequest.newBuilder()
                                                 .setNamePrefix(namePrefix)
                                                 .setIncludeInternal(includeInternal)
+                                                .setIncludeStatistics(includeStatistics)
                                                 .setPageToken(token)
                                                 .build(),
                                         "cannot list topics"),
                         ListTopicsResponse::getNextPageToken)
-                .thenApply(pages -> Pages.join(pages, ListTopicsResponse::getTopicsList))
-                .thenApply(topics -> Reply.each(topics, TopicValues::summary));
+                .thenApply(pages -> Pages.join(pages, ListTopicsResponse::getTopicsList));
     }
 
     public CompletableFuture<Reply<TopicDescription>> describeTopic(

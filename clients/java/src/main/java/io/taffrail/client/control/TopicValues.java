@@ -7,6 +7,7 @@ import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
 import io.taffrail.client.admin.ReplicaDescription;
 import io.taffrail.client.admin.ReplicaProgress;
+import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
@@ -26,6 +27,21 @@ final class TopicValues {
                 topic.getPartitionCount(),
                 topic.getReplicationFactor(),
                 topic.getInternal());
+    }
+
+    static TopicStatistics statistics(io.taffrail.api.v1.TopicSummary topic) {
+        var sums = topic.getStatistics();
+        return new TopicStatistics(
+                summary(topic),
+                sums.getReportedPartitionCount(),
+                sums.getUnderReplicatedPartitionCount(),
+                sums.getLeaderlessPartitionCount(),
+                sums.getSizeBytes(),
+                sums.getOffsetCount(),
+                sums.getAppendedRecords(),
+                sums.getReceivedBytes(),
+                sums.getServedBytes(),
+                sums.getCounterEpoch());
     }
 
     static io.taffrail.client.admin.TopicDescription description(TopicDescription topic) {

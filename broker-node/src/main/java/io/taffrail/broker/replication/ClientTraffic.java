@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/** Counters of the bytes that one leadership has exchanged with clients. Thread-safe. */
+public final class ClientTraffic {
+    private final AtomicLong received = new AtomicLong();
+    private final AtomicLong served = new AtomicLong();
+
+    public void onReceived(long bytes) {
+        received.addAndGet(bytes);
+    }
+
+    public void onServed(long bytes) {
+        served.addAndGet(bytes);
+    }
+
+    public long receivedBytes() {
+        return received.get();
+    }
+
+    public long servedBytes() {
+        return served.get();
+    }
+}
