@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.live;
+
+import io.taffrail.client.admin.GroupLag;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalDouble;
+
+/** History of the lag of groups. Thread-safe. */
+public final class LagTrends {
+    /** Maximum number of groups with a history. Those with the largest lag have one. */
+    private static final int GROUPS = 2_000;
+
+    private static final Duration SPACING = Duration.ofSeconds(5);
+    private static final Duration TREND = Duration.ofSeconds(30);
+
+    private Map<String, Series> byGroup = Map.of();
+
+    synchronized void add(long timeMs, List<GroupLag> groups) {
+        Map<String, Series> kept = new HashMap<>();
+        groups.stream()
+                .sorted(Comparator.comparingLong(GroupLag::lagRecords).reversed())
+                .limit(GROUPS)
+                .forEach(
+                        lag -> {
+                            Series series = of(lag.group().groupId());
+                            if (lag.unknownPartitionCount() == 0) { // or the lag would seem to fall
+                                series.add(timeMs, lag.lagRecords());
+                            }
+                            kept.put(lag.group().groupId(), series);
+                        });
+        byGroup = kept;
+    }
+
+    private Series of(String groupId) {
+        return Objects.requireNonNullElseGet(byGroup.get(groupId), () -> new Series(SPACING));
+    }
+
+    /** Returns the records per second by which the lag has grown lately. */
+    public synchronized OptionalDouble growth(String groupId) {
+        return of(groupId).slope(TREND);
+    }
+
+    public synchronized String chart(String groupId) {
+        return Series.json(of(groupId));
+    }
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.live;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import io.taffrail.client.Admin;
+import io.taffrail.client.admin.BrokerDescription;
+import io.taffrail.client.admin.BrokerSetting;
+import io.taffrail.client.admin.Caller;
+import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.client.admin.GroupDescription;
+import io.taffrail.client.admin.GroupLag;
+import io.taffrail.client.admin.HealthVerdict;
+import io.taffrail.client.admin.QuorumDescription;
+import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.admin.TopicStatistics;
+import io.taffrail.model.Clock;
+import io.taffrail.model.access.AccessPolicy;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Figures of the cluster as one identity may see them. Thread-safe. */
+public final class Monitor {
+    /** Interval of the samples for charts and trends while no page asks sooner. */
+    private static final Duration BACKGROUND = Duration.ofSeconds(10);
+
+    /** Maximum number of topics, groups and brokers whose details are kept. */
+    private static final int DETAILS = 200;
+
+    private record Key(String question, Object about) {}
+
+    private final Admin admin;
+    private final Clock clock;
+    private final Throughput throughput = new Throughput();
+    private final LagTrends trends = new LagTrends();
+    private final Placement placement;
+    private final Reading<List<TopicStatistics>> topics;
+    private final Reading<List<GroupLag>> groups;
+    private final Cache<Key, Reading<?>> others =
+            CacheBuilder.newBuilder()
+                    .maximumSize(DETAILS)
+                    .expireAfterAccess(Duration.ofMinutes(2))
+                    .build();
+
+    Monitor(Admin admin, Clock clock) {
+        this.admin = admin;
+        this.clock = clock;
+        this.placement = new Placement(admin);
+        this.topics =
+                new Reading<>(
+                        () -> admin.listTopicStatistics("", true).thenApply(this::sampleTopics),
+                        clock);
+        this.groups =
+                new Reading<>(
+                        () -> admin.listGroupLags("", "").thenApply(this::sampleGroups), clock);
+    }
+
+    private List<TopicStatistics> sampleTopics(List<TopicStatistics> all) {
+        throughput.add(clock.wallMs(), all);
+        return all;
+    }
+
+    private List<GroupLag> sampleGroups(List<GroupLag> all) {
+        trends.add(clock.wallMs(), all);
+        return all;
+    }
+
+    /** Takes the samples that are due. */
+    void sample() {
+        topics.refresh(BACKGROUND);
+        groups.refresh(BACKGROUND);
+    }
+
+    /** Drops all answers, so that the next page shows a change that the user has made. */
+    public void forget() {
+        topics.forget();
+        groups.forget();
+        others.invalidateAll();
+    }
+
+    @SuppressWarnings("unchecked") // the question decides the type
+    private <T> Reading<T> reading(
+            String question, Object about, Supplier<CompletableFuture<T>> source) {
+        return (Reading<T>)
+                others.asMap()
+                        .computeIfAbsent(
+                                new Key(question, about), key -> new Reading<>(source, clock));
+    }
+
+    public Reading<ClusterDescription> cluster() {
+        return reading("cluster", "", admin::describeCluster);
+    }
+
+    public Reading<HealthVerdict> health() {
+        return reading("health", "", admin::describeHealth);
+    }
+
+    public Reading<QuorumDescription> quorum() {
+        return reading("quorum", "", admin::describeQuorum);
+    }
+
+    public Reading<BrokerDescription> broker(int id) {
+        return reading("broker", id, () -> admin.describeBroker(id));
+    }
+
+    public Reading<List<BrokerSetting>> brokerSettings(int id) {
+        return reading("settings", id, () -> admin.describeBrokerSettings(id));
+    }
+
+    public Reading<List<TopicStatistics>> topics() {
+        return topics;
+    }
+
+    public Reading<TopicDescription> topic(String name) {
+        return reading("topic", name, () -> admin.describeTopic(name, true));
+    }
+
+    public Reading<List<GroupLag>> groups() {
+        return groups;
+    }
+
+    public Reading<List<GroupLag>> groupsOf(String topic) {
+        return reading("readers", topic, () -> admin.listGroupLags("", topic));
+    }
+
+    public Reading<GroupDescription> group(String id) {
+        return reading("group", id, () -> admin.describeGroup(id));
+    }
+
+    public Reading<Caller> caller() {
+        return reading("caller", "", admin::describeCaller);
+    }
+
+    public Reading<AccessPolicy> access() {
+        return reading("access", "", admin::describeAccess);
+    }
+
+    public Throughput throughput() {
+        return throughput;
+    }
+
+    public LagTrends trends() {
+        return trends;
+    }
+
+    public Placement placement() {
+        return placement;
+    }
+}

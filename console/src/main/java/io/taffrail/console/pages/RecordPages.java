@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.pages;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerSettings;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.console.records.RecordQuery;
+import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.Refusal;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+
+/** Page that lists records, and the form that sends one. {@link RecordStreams} fills the list. */
+final class RecordPages {
+    private static final Duration SEND_TIMEOUT = Duration.ofSeconds(15);
+
+    private RecordPages() {}
+
+    static void list(Visit visit) throws IOException {
+        RecordQuery records = RecordQuery.of(visit.query());
+        visit.render("records", "topic", TopicPages.topic(visit), "records", records);
+    }
+
+    static void send(Visit visit) throws IOException {
+        Parameters form = visit.exchange().form();
+        ProducerRecord record =
+                ProducerRecord.of(
+                        visit.query().required("topic"),
+                        form.raw("key").isEmpty() ? null : form.raw("key"),
+                        form.has("tombstone")
+                                ? null
+                                : form.raw("value").replace("\r\n", "\n")); // browsers add the CR
+        for (Map.Entry<String, String> header : TopicForms.pairs(form, "headers")) {
+            record = record.withHeader(header.getKey(), header.getValue().getBytes(UTF_8));
+        }
+        if (form.has("partition")) {
+            record = record.withPartition(form.requiredInt("partition"));
+        }
+        try (Producer producer =
+                visit.session()
+                        .client()
+                        .newProducer(
+                                ProducerSettings.defaults().withDeliveryTimeout(SEND_TIMEOUT))) {
+            visit.render("part/sent", "stored", TaffrailClient.await(producer.send(record)));
+        } catch (TaffrailException e) {
+            throw e.maybeStored()
+                    ? new Refusal(
+                            503,
+                            Format.sentence(e.getMessage())
+                                    + " The record may be stored nevertheless.")
+                    : e;
+        }
+    }
+}

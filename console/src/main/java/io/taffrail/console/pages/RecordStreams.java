@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.pages;
+
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.console.records.Range;
+import io.taffrail.console.records.RangeReader;
+import io.taffrail.console.records.RecordExport;
+import io.taffrail.console.records.RecordQuery;
+import io.taffrail.console.records.RecordRow;
+import io.taffrail.console.records.RecordScan;
+import io.taffrail.console.records.RecordSink;
+import io.taffrail.console.records.RecordTail;
+import io.taffrail.console.records.Selection;
+import io.taffrail.console.web.Events;
+import io.taffrail.console.web.Exchange;
+import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.Refusal;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+import java.util.stream.Collectors;
+
+/**
+ * Requests that read records. Each holds a thread and a buffer, so their number is limited.
+ * Thread-safe.
+ */
+final class RecordStreams {
+    private static final int AT_ONCE = 16;
+    private static final long REPORT_NANOS = Duration.ofMillis(200).toNanos();
+
+    /** Maximum number of partitions whose offsets fit into the address of a following page. */
+    private static final int CURSOR_PARTITIONS = 512;
+
+    private interface Work {
+        void run() throws IOException;
+    }
+
+    private final Semaphore places = new Semaphore(AT_ONCE);
+    private final RecordExport export;
+
+    RecordStreams(RecordExport export) {
+        this.export = export;
+    }
+
+    private void limited(Work work) throws IOException {
+        if (!places.tryAcquire()) {
+            throw new Refusal(
+                    429,
+                    "This console already runs "
+                            + AT_ONCE
+                            + " searches, tails and downloads. Stop one, or try again later.");
+        }
+        try {
+            work.run();
+        } finally {
+            places.release();
+        }
+    }
+
+    /**
+     * Sends a search or a tail as events. A failure is an event too, because browsers hide the body
+     * of an error.
+     */
+    void events(Visit visit) throws IOException {
+        try (Events events = new Events(visit.exchange())) {
+            try {
+                RecordQuery query = RecordQuery.of(visit.query());
+                limited(
+                        query.from() == RecordQuery.From.LIVE
+                                ? () -> tail(visit, query, events)
+                                : () -> new Search(visit, query, events).run());
+            } catch (Refusal | TaffrailException | IllegalArgumentException e) {
+                events.send("failure", Failures.explain(e).getMessage());
+            } catch (IllegalStateException e) {
+                events.send("failure", "The session has ended. Load the page again.");
+            }
+        }
+    }
+
+    private static void tail(Visit visit, RecordQuery query, Events events) throws IOException {
+        try (RecordTail tail = new RecordTail(visit.session().client(), query)) {
+            while (true) { // until a write fails, because the tab is closed
+                List<RecordRow> rows = tail.next();
+                if (!rows.isEmpty()) {
+                    events.send("newer", rows(query, rows));
+                }
+                String skipped =
+                        tail.skipped() == 0
+                                ? ""
+                                : ", of which "
+                                        + Format.count(tail.skipped())
+                                        + " came too fast to show";
+                events.send(
+                        "status",
+                        tail.failure()
+                                .map(why -> Format.sentence(why.getMessage()) + " Trying again…")
+                                .orElse(Format.count(tail.matched(), "new record") + skipped));
+            }
+        }
+    }
+
+    private static String rows(RecordQuery query, List<RecordRow> rows) {
+        return Templates.render("part/recordRows", Map.of("topic", query.topic(), "rows", rows));
+    }
+
+    /** Scan that reports its progress and its matches so far. */
+    private static final class Search {
+        private final Visit visit;
+        private final RecordQuery query;
+        private final Events events;
+        private final Selection selection;
+        private final RecordScan scan;
+        private final boolean backwards;
+        private List<RecordRow> sent = List.of();
+        private long reportedNanos = System.nanoTime();
+
+        Search(Visit visit, RecordQuery query, Events events) {
+            this.visit = visit;
+            this.query = query;
+            this.events = events;
+            this.selection = Selection.of(visit.admin(), query);
+            this.backwards = query.from() == RecordQuery.From.NEWEST;
+            this.scan =
+                    new RecordScan(selection.ranges(), query.filter(), backwards, query.limit());
+        }
+
+        void run() throws IOException {
+            try (RangeReader reader =
+                    new RangeReader(visit.session().client(), this::reportIfDue)) {
+                scan.run(reader::read);
+            }
+            report();
+            boolean more = scan.rest().stream().anyMatch(range -> range.size() > 0);
+            boolean continues =
+                    more
+                            && selection.missing().isEmpty()
+                            && selection.ranges().size() <= CURSOR_PARTITIONS;
+            String cursor =
+                    scan.rest().stream()
+                            .map(range -> Long.toString(backwards ? range.to() : range.from()))
+                            .collect(Collectors.joining("."));
+            events.send(
+                    "end",
+                    Templates.render(
+                            "part/recordsEnd",
+                            Map.of(
+                                    "found",
+                                    sent.size(),
+                                    "more",
+                                    more,
+                                    "backwards",
+                                    backwards,
+                                    "missing",
+                                    selection.missing(),
+                                    "next",
+                                    continues
+                                            ? visit.query().with("cursor", cursor).at("/records")
+                                            : "")));
+        }
+
+        private void reportIfDue() throws IOException {
+            if (System.nanoTime() - reportedNanos > REPORT_NANOS) {
+                report();
+            }
+        }
+
+        private void report() throws IOException {
+            if (!scan.rows().equals(sent)) {
+                sent = scan.rows();
+                events.send("rows", rows(query, sent));
+            }
+            events.send(
+                    "progress",
+                    Double.toString((double) scan.scanned() / Math.max(1, selection.size())));
+            events.send(
+                    "status",
+                    visit.query().raw("q").isEmpty()
+                            ? "%s of %s"
+                                    .formatted(
+                                            Format.count(sent.size()),
+                                            Format.count(selection.size(), "record"))
+                            : "Searched %s of %s, found %d"
+                                    .formatted(
+                                            Format.count(scan.scanned()),
+                                            Format.count(selection.size(), "record"),
+                                            sent.size()));
+            reportedNanos = System.nanoTime();
+        }
+    }
+
+    /** Sends all matches from the start of the query on, those of each partition in order. */
+    void download(Visit visit) throws IOException {
+        RecordQuery query = RecordQuery.of(visit.query().with("cursor", ""));
+        limited(() -> download(visit, query));
+    }
+
+    private void download(Visit visit, RecordQuery query) throws IOException {
+        Selection selection = Selection.of(visit.admin(), query);
+        if (!selection.missing().isEmpty()) {
+            throw new Refusal(
+                    503,
+                    "Partition "
+                            + selection.missing().get(0)
+                            + " does not answer, so the file would be incomplete.");
+        }
+        Exchange exchange = visit.exchange();
+        OutputStream out = exchange.stream("application/jsonl");
+        // The name of a topic that exists has no character that needs quoting.
+        exchange.set("Content-Disposition", "attachment; filename=\"" + query.topic() + ".jsonl\"");
+        RecordSink sink = export.to(out);
+        try (RangeReader reader =
+                new RangeReader(visit.session().client(), exchange::requireListener)) {
+            reader.read(
+                    selection.ranges(),
+                    record -> {
+                        if (query.filter().test(record)) {
+                            sink.accept(record);
+                        }
+                    });
+        } catch (RuntimeException e) {
+            exchange.set("Content-Disposition", "inline"); // for the page with the reason
+            throw e;
+        }
+        out.close();
+    }
+
+    void one(Visit visit) throws IOException {
+        Parameters query = visit.query();
+        RecordQuery wanted =
+                RecordQuery.of(
+                        query.with("from", "offset")
+                                .with("partition", query.requiredInt("partition")));
+        List<ConsumerRecord> found = new ArrayList<>();
+        limited(
+                () -> {
+                    Selection selection = Selection.of(visit.admin(), wanted);
+                    if (selection.ranges().isEmpty()) {
+                        throw new Refusal(503, "The partition does not answer.");
+                    }
+                    Range from = selection.ranges().get(0);
+                    try (RangeReader reader = new RangeReader(visit.session().client(), () -> {})) {
+                        reader.read(
+                                List.of(
+                                        new Range(
+                                                from.partition(),
+                                                from.from(),
+                                                Math.min(from.to(), wanted.at() + 1))),
+                                found::add);
+                    }
+                });
+        if (found.isEmpty()) {
+            throw new Refusal(
+                    404,
+                    "The partition has no record at this offset. Retention or compaction may have removed it.");
+        }
+        visit.render("record", "record", found.get(0));
+    }
+}

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.pages;
+
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.console.records.RecordQuery;
+import io.taffrail.console.records.Selection;
+import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.Refusal;
+import io.taffrail.model.config.Quantity;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Changes of topics. */
+final class TopicForms {
+    private static final String SETTING = "set.";
+    private static final String BEFORE = "was.";
+
+    private TopicForms() {}
+
+    static void create(Visit visit) throws IOException {
+        Parameters form = visit.exchange().form();
+        Map<String, String> settings = new TreeMap<>();
+        pairs(form, "settings")
+                .forEach(
+                        pair -> settings.put(pair.getKey(), plain(pair.getKey(), pair.getValue())));
+        NewTopic topic =
+                new NewTopic(
+                        form.required("name").strip(),
+                        positive(form, "partitions"),
+                        positive(form, "replicas"),
+                        settings,
+                        List.of(),
+                        false);
+        TaffrailClient.await(visit.admin().createTopic(topic));
+        visit.changed(Format.link("/topic", "topic", topic.topic()));
+    }
+
+    private static OptionalInt positive(Parameters form, String name) {
+        if (form.optionalInt(name).equals(OptionalInt.of(0))) {
+            throw Refusal.invalid("The number of " + name + " must be at least 1.");
+        }
+        return form.optionalInt(name);
+    }
+
+    /** Reads a field with lines of the form name=value. */
+    static List<Map.Entry<String, String>> pairs(Parameters form, String field) {
+        List<Map.Entry<String, String>> pairs = new ArrayList<>();
+        for (String line : form.raw(field).lines().filter(each -> !each.isBlank()).toList()) {
+            String[] parts = line.split("=", 2);
+            if (parts.length < 2 || parts[0].isBlank()) {
+                throw Refusal.invalid(
+                        "Expected name=value in each line of the %s, found '%s'."
+                                .formatted(field, line));
+            }
+            pairs.add(Map.entry(parts[0].strip(), parts[1].strip()));
+        }
+        return pairs;
+    }
+
+    private static String plain(String setting, String value) {
+        try {
+            return Quantity.plain(setting, value);
+        } catch (IllegalArgumentException e) {
+            throw Refusal.invalid(
+                    "%s is '%s', but must be %s.".formatted(setting, value, e.getMessage()));
+        }
+    }
+
+    /** Sends only what the user has edited, so that the changes of others stay. */
+    static void alter(Visit visit) throws IOException {
+        String topic = visit.query().required("topic");
+        Parameters form = visit.exchange().form();
+        Map<String, String> set = new TreeMap<>();
+        Set<String> unset = new TreeSet<>();
+        for (String field : form.values().keySet()) {
+            String name = field.substring(Math.min(field.length(), SETTING.length()));
+            if (!field.startsWith(SETTING) || form.text(field).equals(form.text(BEFORE + name))) {
+                continue;
+            }
+            if (form.has(field)) {
+                set.put(name, plain(name, form.text(field)));
+            } else {
+                unset.add(name);
+            }
+        }
+        if (set.isEmpty() && unset.isEmpty()) {
+            throw Refusal.invalid("No value was changed.");
+        }
+        TaffrailClient.await(visit.admin().alterTopicConfig(topic, set, unset));
+        visit.changed(Format.link("/topic/settings", "topic", topic, "saved", "1"));
+    }
+
+    static void addPartitions(Visit visit) throws IOException {
+        String topic = visit.query().required("topic");
+        TaffrailClient.await(
+                visit.admin()
+                        .createPartitions(
+                                topic, visit.exchange().form().requiredInt("partitions")));
+        visit.changed(Format.link("/topic", "topic", topic));
+    }
+
+    static void trim(Visit visit) throws IOException {
+        String topic = visit.query().required("topic");
+        Parameters form = visit.exchange().form();
+        Visit.requireName(form, topic);
+        form.required("from"); // a default would delete records that the user has not chosen
+        String from = form.choice("from", "time", "offset", "newest");
+        if (from.equals("offset") && !form.has("partition")) {
+            throw Refusal.invalid("Choose a partition, because each has its own offsets.");
+        }
+        Selection kept = Selection.of(visit.admin(), RecordQuery.of(form.with("topic", topic)));
+        if (!kept.missing().isEmpty()) {
+            throw new Refusal(
+                    503,
+                    "Partition "
+                            + kept.missing().get(0)
+                            + " does not answer. Nothing was deleted.");
+        }
+        Map<PartitionRef, OptionalLong> before = new LinkedHashMap<>();
+        kept.ranges()
+                .forEach(
+                        range ->
+                                before.put(
+                                        range.partition(),
+                                        OptionalLong.of(
+                                                from.equals("newest")
+                                                        ? range.to()
+                                                        : range.from())));
+        List<TaffrailException> failures =
+                TaffrailClient.await(visit.admin().deleteRecords(before)).values().stream()
+                        .flatMap(each -> each.error().stream())
+                        .toList();
+        if (!failures.isEmpty()) {
+            throw Refusal.invalid(
+                    "%d of %d partitions were not trimmed. %s"
+                            .formatted(
+                                    failures.size(),
+                                    before.size(),
+                                    Format.sentence(failures.get(0).getMessage())));
+        }
+        visit.changed(Format.link("/topic", "topic", topic));
+    }
+
+    static void delete(Visit visit) throws IOException {
+        String topic = visit.query().required("topic");
+        Visit.requireName(visit.exchange().form(), topic);
+        TaffrailClient.await(visit.admin().deleteTopic(topic));
+        visit.changed("/topics");
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.pages;
+
+import io.taffrail.client.admin.GroupLag;
+import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.admin.TopicStatistics;
+import io.taffrail.console.live.Throughput;
+import io.taffrail.console.web.Parameters;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+
+/** Pages of all topics and of one. */
+final class TopicPages {
+    private static final int ROWS = 100;
+
+    private TopicPages() {}
+
+    static void list(Visit visit) throws IOException {
+        Parameters query = visit.query();
+        List<TopicStatistics> all = visit.need(visit.monitor().topics(), Visit.USUAL);
+        Throughput rates = visit.monitor().throughput();
+        List<TopicRow> rows =
+                all.stream()
+                        .filter(
+                                each ->
+                                        (query.has("internal") || !each.topic().internal())
+                                                && Paged.matches(query, each.topic().topic()))
+                        .map(each -> new TopicRow(each, rates.of(each.topic().topic())))
+                        .sorted(order(query))
+                        .toList();
+        visit.render("topics", "topics", Paged.of(rows, query, ROWS));
+    }
+
+    /** Returns the order of a column, the largest first. The list is ordered by name already. */
+    private static Comparator<TopicRow> order(Parameters query) {
+        String column =
+                query.choice(
+                        "sort", "name", "partitions", "size", "offsets", "records", "in", "out");
+        return Comparator.comparingDouble(
+                row ->
+                        -switch (column) {
+                            case "partitions" -> (double) row.sums().topic().partitionCount();
+                            case "size" -> (double) row.sums().sizeBytes();
+                            case "offsets" -> (double) row.sums().offsetCount();
+                            case "records" ->
+                                    row.rates().map(Throughput.Rates::records).orElse(0.0);
+                            case "in" -> row.rates().map(Throughput.Rates::bytesIn).orElse(0.0);
+                            case "out" -> row.rates().map(Throughput.Rates::bytesOut).orElse(0.0);
+                            default -> 0.0;
+                        });
+    }
+
+    static TopicDescription topic(Visit visit) {
+        return visit.need(visit.monitor().topic(visit.query().required("topic")), Visit.USUAL);
+    }
+
+    static void partitions(Visit visit) throws IOException {
+        visit.monitor().topics().refresh(Visit.USUAL);
+        TopicDescription topic = topic(visit);
+        visit.render(
+                "topic",
+                "topic",
+                topic,
+                "rates",
+                visit.monitor().throughput().of(topic.topic()),
+                "partitions",
+                Paged.of(
+                        topic.partitions().stream().map(PartitionRow::new).toList(),
+                        visit.query(),
+                        ROWS));
+    }
+
+    static void groups(Visit visit) throws IOException {
+        TopicDescription topic = topic(visit);
+        List<GroupLag> groups = visit.need(visit.monitor().groupsOf(topic.topic()), Visit.USUAL);
+        visit.render(
+                "topicGroups", "topic", topic, "groups", GroupPages.page(groups, visit.query()));
+    }
+
+    static void settings(Visit visit) throws IOException {
+        visit.render("topicSettings", "topic", topic(visit));
+    }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.pages;
+
+import io.taffrail.client.Admin;
+import io.taffrail.console.live.Monitor;
+import io.taffrail.console.live.Reading;
+import io.taffrail.console.live.Session;
+import io.taffrail.console.web.Exchange;
+import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.Refusal;
+import io.taffrail.model.PlainText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/** Request of a user with a session. For one thread. */
+record Visit(Exchange exchange, Session session, Frame frame) {
+    /** Age of the state of nodes, so that a dead one shows within two seconds. */
+    static final Duration QUICK = Duration.ofMillis(400);
+
+    /** Age of figures for which brokers ask many leaders. */
+    static final Duration USUAL = Duration.ofSeconds(2);
+
+    private static final Duration PATIENCE = Duration.ofMillis(300);
+
+    /** Longer than the client's time to connect, whose failure says more. */
+    private static final Duration FIRST_PATIENCE = Duration.ofSeconds(7);
+
+    private static final Duration FIRST_PATIENCE_FOR_A_PART = Duration.ofMillis(700);
+
+    Parameters query() {
+        return exchange.query();
+    }
+
+    Monitor monitor() {
+        return session.monitor();
+    }
+
+    Admin admin() {
+        return session.client().admin();
+    }
+
+    /** Returns figures without which there is no page. Old ones mark the page as old. */
+    <T> T need(Reading<T> reading, Duration maxAge) {
+        Reading.State<T> state = read(reading, maxAge, FIRST_PATIENCE);
+        if (state.value().isEmpty()) {
+            throw state.failure()
+                    .orElseGet(() -> new Refusal(503, "The cluster has not answered yet."));
+        }
+        if (!state.isCurrent()) {
+            frame.markOld(
+                    state.time(),
+                    state.failure().map(why -> Failures.explain(why).getMessage()).orElse(""));
+        }
+        return state.value().get();
+    }
+
+    /**
+     * Returns figures for a part of a page. They are old only if the whole page is marked as old.
+     */
+    <T> Part<T> want(Reading<T> reading, Duration maxAge) {
+        Reading.State<T> state = read(reading, maxAge, FIRST_PATIENCE_FOR_A_PART);
+        return new Part<>(
+                state.isCurrent() || frame.oldSince().isPresent()
+                        ? state.value()
+                        : Optional.empty(),
+                state.failure()
+                        .map(why -> Failures.explain(why).getMessage())
+                        .orElse("Waiting for the cluster…"));
+    }
+
+    private static <T> Reading.State<T> read(
+            Reading<T> reading, Duration maxAge, Duration firstPatience) {
+        reading.refresh(maxAge);
+        return reading.await(PATIENCE, firstPatience);
+    }
+
+    /** Answers with a template, whose parameters follow as pairs of name and value. */
+    void render(String template, Object... pairs) throws IOException {
+        Map<String, Object> parameters = new HashMap<>(Map.of("frame", frame, "query", query()));
+        for (int i = 0; i < pairs.length; i += 2) {
+            parameters.put((String) pairs[i], pairs[i + 1]);
+        }
+        exchange.html(200, Templates.render(template, parameters));
+    }
+
+    /** Shows a page after a change. */
+    void changed(String next) throws IOException {
+        monitor().forget();
+        exchange.redirect(next);
+    }
+
+    /** Refuses a deletion unless the user has typed the name. */
+    static void requireName(Parameters form, String name) {
+        if (!form.raw("confirm").equals(PlainText.line(name))) {
+            throw Refusal.invalid("Type the exact name to confirm. Nothing was deleted.");
+        }
+    }
+}

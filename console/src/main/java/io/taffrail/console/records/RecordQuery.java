@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.records;
+
+import io.taffrail.client.admin.PartitionDescription;
+import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.Refusal;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.stream.Stream;
+
+/**
+ * Records that a URL selects.
+ *
+ * @param partition empty for all
+ * @param at offset or time in milliseconds, if {@code from} needs one
+ * @param cursor for each selected partition, the offset at which a later page continues
+ */
+public record RecordQuery(
+        String topic,
+        OptionalInt partition,
+        From from,
+        long at,
+        RecordFilter filter,
+        int limit,
+        List<Long> cursor) {
+    private static final int USUAL_LIMIT = 50;
+    private static final int LARGEST_LIMIT = 500;
+
+    /** Start and direction. Only {@code NEWEST} reads backwards. */
+    public enum From {
+        NEWEST("newest first"),
+        OLDEST("oldest first"),
+        OFFSET("from an offset"),
+        TIME("from a time"),
+        LIVE("live tail");
+
+        private final String label;
+
+        From(String label) {
+            this.label = label;
+        }
+
+        public String label() {
+            return label;
+        }
+    }
+
+    /** Reads a query. Throws a {@link Refusal} if it is wrong. */
+    public static RecordQuery of(Parameters query) {
+        From from =
+                From.valueOf(
+                        query.choice("from", "newest", "oldest", "offset", "time", "live")
+                                .toUpperCase(Locale.ROOT));
+        int limit = query.optionalInt("limit").orElse(USUAL_LIMIT);
+        if (limit < 1 || limit > LARGEST_LIMIT) {
+            throw Refusal.invalid("A page has 1 to " + LARGEST_LIMIT + " records.");
+        }
+        return new RecordQuery(
+                query.required("topic"),
+                query.optionalInt("partition"),
+                from,
+                from == From.OFFSET
+                        ? query.number("offset")
+                        : from == From.TIME ? query.timeMs("time") : 0,
+                new RecordFilter(query),
+                limit,
+                !query.has("cursor")
+                        ? List.of()
+                        : Stream.of(query.text("cursor").split("\\.", -1))
+                                .map(
+                                        offset ->
+                                                new Parameters(Map.of("cursor", offset))
+                                                        .number("cursor"))
+                                .toList());
+    }
+
+    /** Returns the selected partitions of the topic. */
+    public List<PartitionDescription> select(TopicDescription described) {
+        if (partition.orElse(0) >= described.partitionCount()) {
+            throw new Refusal(
+                    404,
+                    "The topic has the partitions 0 to " + (described.partitionCount() - 1) + ".");
+        }
+        return partition.isEmpty()
+                ? described.partitions()
+                : List.of(described.partitions().get(partition.getAsInt()));
+    }
+}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.records;
+
+import io.taffrail.client.ConsumerRecord;
+
+/** Record as one line of a list. */
+public record RecordRow(int partition, long offset, long timestampMs, Payload key, Payload value) {
+    static RecordRow of(ConsumerRecord record) {
+        return new RecordRow(
+                record.partition(),
+                record.offset(),
+                record.timestampMs(),
+                Payload.preview(record.key()),
+                Payload.preview(record.value()));
+    }
+}

@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.records;
+
+import com.google.common.collect.Lists;
+import io.taffrail.client.ConsumerRecord;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/**
+ * Search for the first matches over several partitions, forwards or backwards in the order of
+ * appending. It reads growing windows of each partition, until no partition can have an earlier
+ * match. It keeps only short previews. For one thread.
+ */
+public final class RecordScan {
+    private static final int LARGEST_WINDOW = 1 << 17;
+
+    /** Source of records, as {@link RangeReader#read}. */
+    public interface Source {
+        void read(List<Range> ranges, RecordSink sink) throws IOException;
+    }
+
+    /**
+     * Match with its place in the result. Smaller numbers come first, also when reading backwards.
+     */
+    private record Hit(long rank, long step, RecordRow row) {}
+
+    /** State of one partition. */
+    private static final class Lane {
+        final Deque<Hit> found =
+                new ArrayDeque<>(); // in the present window, in the order of the result
+        Range rest;
+        long hitRank = Long.MIN_VALUE;
+        long readRank = Long.MIN_VALUE;
+        long firstDroppedStep = Long.MAX_VALUE;
+
+        Lane(Range rest) {
+            this.rest = rest;
+        }
+    }
+
+    private final Map<Integer, Lane> lanes = new LinkedHashMap<>();
+    private final NavigableSet<Hit> hits =
+            new TreeSet<>(
+                    Comparator.comparingLong(Hit::rank)
+                            .thenComparingLong(Hit::step)
+                            .thenComparingInt(hit -> hit.row().partition()));
+    private final Predicate<ConsumerRecord> filter;
+    private final boolean backwards;
+    private final int limit;
+    private long scanned;
+
+    public RecordScan(
+            List<Range> ranges, Predicate<ConsumerRecord> filter, boolean backwards, int limit) {
+        ranges.forEach(range -> lanes.put(range.partition().partition(), new Lane(range)));
+        this.filter = filter;
+        this.backwards = backwards;
+        this.limit = limit;
+    }
+
+    public void run(Source source) throws IOException {
+        long window = limit / Math.max(1, lanes.size()) + 4L;
+        for (List<Lane> open = open(); !open.isEmpty(); open = open()) {
+            for (List<Lane> some : Lists.partition(open, RangeReader.PARTITIONS_AT_ONCE)) {
+                List<Range> windows = new ArrayList<>();
+                for (Lane lane : some) {
+                    windows.add(takeWindow(lane, window));
+                }
+                source.read(windows, this::examine);
+                some.forEach(this::merge);
+            }
+            window = Math.min(LARGEST_WINDOW, window * 4);
+        }
+    }
+
+    private List<Lane> open() {
+        return lanes.values().stream()
+                .filter(
+                        lane ->
+                                lane.rest.size() > 0
+                                        && (hits.size() < limit
+                                                || lane.readRank < hits.last().rank()))
+                .toList();
+    }
+
+    private Range takeWindow(Lane lane, long size) {
+        Range all = lane.rest;
+        long border =
+                backwards
+                        ? Math.max(all.from(), all.to() - size)
+                        : Math.min(all.to(), all.from() + size);
+        Range lower = new Range(all.partition(), all.from(), border);
+        Range upper = new Range(all.partition(), border, all.to());
+        lane.rest = backwards ? lower : upper;
+        return backwards ? upper : lower;
+    }
+
+    /** Keeps one match more than the limit, because the next page begins with it. */
+    private void examine(ConsumerRecord record) {
+        scanned++;
+        Lane lane = lanes.get(record.partition());
+        int sign = backwards ? -1 : 1;
+        lane.readRank = Math.max(lane.readRank, sign * record.appendTimeMs());
+        if ((backwards || lane.found.size() <= limit) && filter.test(record)) {
+            Hit hit =
+                    new Hit(
+                            sign * record.appendTimeMs(),
+                            sign * record.offset(),
+                            RecordRow.of(record));
+            if (!backwards) {
+                lane.found.addLast(hit);
+                return;
+            }
+            lane.found.addFirst(hit);
+            if (lane.found.size() > limit + 1) {
+                lane.found.removeLast();
+            }
+        }
+    }
+
+    private void merge(Lane lane) {
+        for (Hit hit : lane.found) {
+            // Clocks can go back, but the records of a partition must stay in order.
+            lane.hitRank = Math.max(lane.hitRank, hit.rank());
+            hits.add(new Hit(lane.hitRank, hit.step(), hit.row()));
+            if (hits.size() > limit) {
+                Hit dropped = hits.pollLast();
+                Lane its = lanes.get(dropped.row().partition());
+                its.firstDroppedStep = Math.min(its.firstDroppedStep, dropped.step());
+            }
+        }
+        lane.found.clear();
+    }
+
+    /** Returns the number of records that were read so far. */
+    public long scanned() {
+        return scanned;
+    }
+
+    /** Returns the best matches so far. */
+    public List<RecordRow> rows() {
+        return hits.stream().map(Hit::row).toList();
+    }
+
+    /** Returns for each partition the offsets that a following page has to search. */
+    public List<Range> rest() {
+        return lanes.values().stream().map(this::rest).toList();
+    }
+
+    private Range rest(Lane lane) {
+        Range unread = lane.rest;
+        if (lane.firstDroppedStep == Long.MAX_VALUE) {
+            return unread;
+        }
+        return backwards
+                ? new Range(unread.partition(), unread.from(), 1 - lane.firstDroppedStep)
+                : new Range(unread.partition(), lane.firstDroppedStep, unread.to());
+    }
+}

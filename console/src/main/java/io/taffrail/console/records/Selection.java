@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.records;
+
+import io.taffrail.client.Admin;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.ListedOffset;
+import io.taffrail.client.admin.OffsetSpec;
+import io.taffrail.client.admin.PartitionDescription;
+import io.taffrail.client.admin.PartitionOffsets;
+import io.taffrail.console.web.Refusal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Offsets that a query covers at one time.
+ *
+ * @param missing partitions that are left out, because their leaders did not answer
+ */
+public record Selection(List<Range> ranges, List<Integer> missing) {
+    /** Asks the cluster for the offsets. */
+    public static Selection of(Admin admin, RecordQuery query) {
+        List<PartitionDescription> partitions =
+                query.select(TaffrailClient.await(admin.describeTopic(query.topic(), true)));
+        if (!query.cursor().isEmpty() && query.cursor().size() != partitions.size()) {
+            throw Refusal.invalid(
+                    "The topic has got more partitions since this address was made. Search again.");
+        }
+        List<Range> ranges = new ArrayList<>();
+        List<Integer> missing = new ArrayList<>();
+        for (int i = 0; i < partitions.size(); i++) {
+            PartitionDescription partition = partitions.get(i);
+            Optional<PartitionOffsets> offsets =
+                    partition.offsets().filter(known -> known.highWatermark().isPresent());
+            if (offsets.isEmpty()) {
+                missing.add(partition.partition());
+                continue;
+            }
+            long from = offsets.get().logStartOffset();
+            long to = offsets.get().highWatermark().getAsLong();
+            if (query.cursor().isEmpty()) {
+                from = query.from() == RecordQuery.From.OFFSET ? Math.max(from, query.at()) : from;
+            } else if (query.from() == RecordQuery.From.NEWEST) {
+                to = Math.min(to, query.cursor().get(i));
+            } else {
+                from = Math.max(from, query.cursor().get(i));
+            }
+            ranges.add(new Range(PartitionRef.of(query.topic(), partition.partition()), from, to));
+        }
+        boolean byTime =
+                query.from() == RecordQuery.From.TIME
+                        && query.cursor().isEmpty()
+                        && !ranges.isEmpty();
+        return new Selection(byTime ? since(admin, ranges, query.at()) : ranges, missing);
+    }
+
+    private static List<Range> since(Admin admin, List<Range> ranges, long timeMs) {
+        Map<PartitionRef, ListedOffset> found =
+                TaffrailClient.await(
+                        admin.listOffsets(
+                                ranges.stream()
+                                        .collect(
+                                                Collectors.toMap(
+                                                        Range::partition,
+                                                        range -> OffsetSpec.timestampMs(timeMs)))));
+        List<Range> later = new ArrayList<>();
+        for (Range range : ranges) {
+            ListedOffset first = found.get(range.partition());
+            if (first.error().isPresent()) {
+                throw first.error().get();
+            }
+            later.add(new Range(range.partition(), first.offset().orElse(range.to()), range.to()));
+        }
+        return later;
+    }
+
+    public long size() {
+        return ranges.stream().mapToLong(Range::size).sum();
+    }
+}

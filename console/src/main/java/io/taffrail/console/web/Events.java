@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.web;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.OutputStream;
+
+/** Response with server-sent events. */
+public final class Events implements AutoCloseable {
+    private final OutputStream out;
+
+    public Events(Exchange exchange) {
+        this.out = exchange.stream("text/event-stream");
+    }
+
+    public void send(String event, String data) throws IOException {
+        out.write(
+                ("event: " + event + "\ndata: " + data.replaceAll("\r\n?|\n", "\ndata: ") + "\n\n")
+                        .getBytes(UTF_8));
+        out.flush();
+    }
+
+    @Override
+    public void close() throws IOException {
+        out.close();
+    }
+}

@@ -1,0 +1,62 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.admin.Caller
+@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.pages.Paged
+@import io.taffrail.console.web.Parameters
+@import io.taffrail.model.access.AccessRule
+@import io.taffrail.model.access.Quota
+@param Frame frame
+@param Parameters query
+@param Caller caller
+@param String absence
+@param Paged<AccessRule> rules
+@param Paged<Quota> quotas
+@template.part.layout(frame = frame, title = "Access", content = @`
+  <div class="title"><h1>Access</h1><div class="actions">@template.part.search(query = query, label = "Search rules and quotas")</div></div>
+  <section id="caller" class="card" hx-swap-oob="true">
+    <h2>You are @if(caller.principal().isEmpty())${caller.enforced() ? "a node" : "anonymous"}@else<code>${name(caller.principal())}</code>@endif</h2>
+    @if(!caller.enforced())<p class="note warn">The brokers accept clients without TLS, which may do everything. Rules and quotas bind only the others.</p>@endif
+    <p>
+      You may
+      @for(AccessRule rule : caller.rules().subList(0, Math.min(100, caller.rules().size())))
+        <span class="badge accent">${word(rule.operation())} ${name(rule.resource())}</span>
+      @else
+        do nothing yet. An administrator can give you a rule with <code>taffrail acl add</code>.
+      @endfor
+      @if(caller.rules().size() > 100)and more. <code>taffrail acl whoami</code> lists all.@endif
+    </p>
+    <div class="scroll"><table>
+      <thead><tr><th>Your quota</th><th class="num">In</th><th class="num">Out</th><th class="num">Requests</th></tr></thead>
+      <tbody><tr><td>on each broker</td>@template.part.quota(quota = caller.quota())</tr></tbody>
+    </table></div>
+  </section>
+  <section class="card">
+    <h2>Rules</h2>
+    <div class="scroll"><table id="rules" hx-swap-oob="true">
+      <thead><tr><th>Principal</th><th>Operation</th><th>Resource</th></tr></thead>
+      <tbody>
+      @for(AccessRule rule : rules.items())
+        <tr><th scope="row">${name(rule.principal().toString())}</th><td>${word(rule.operation())}</td><td>${name(rule.resource())}</td></tr>
+      @else
+        <tr><td class="empty" colspan="3">${absence.isEmpty() ? "No rules. Add one with 'taffrail acl add'." : absence}</td></tr>
+      @endfor
+      </tbody>
+    </table></div>
+    @template.part.pager(frame = frame, query = query, paged = rules)
+  </section>
+  <section class="card">
+    <h2>Quotas</h2>
+    <div class="scroll"><table id="quotas" hx-swap-oob="true">
+      <thead><tr><th>Principal</th><th class="num">In</th><th class="num">Out</th><th class="num">Requests</th></tr></thead>
+      <tbody>
+      @for(Quota quota : quotas.items())
+        <tr><th scope="row">${name(quota.principal().toString())}</th>@template.part.quota(quota = quota)</tr>
+      @else
+        <tr><td class="empty" colspan="4">${absence.isEmpty() ? "No quotas. Set one with 'taffrail quota set'." : absence}</td></tr>
+      @endfor
+      </tbody>
+    </table></div>
+    @template.part.pager(frame = frame, query = query, paged = quotas, id = "quota-pager")
+  </section>
+`)

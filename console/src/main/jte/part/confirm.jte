@@ -1,0 +1,4 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@param String text
+<label><span>Type <code>${name(text)}</code> to confirm</span><input name="confirm" required spellcheck="false"></label>

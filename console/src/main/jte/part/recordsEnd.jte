@@ -1,0 +1,15 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import java.util.List
+@param int found
+@param boolean more
+@param boolean backwards
+@param List<Integer> missing
+@param String next
+@if(!missing.isEmpty())<p class="note warn">${count(missing.size(), "partition")} did not answer, and so could not be read. The first is partition ${missing.get(0)}.</p>@endif
+@if(found == 0)<p class="empty">No record was found.</p>@endif
+@if(!next.isEmpty())
+  <div class="pager"><a class="button" href="${next}">${backwards ? "Older" : "Newer"} records</a></div>
+@elseif(more)
+  <p class="empty">There are more. Choose one partition to page through them.</p>
+@endif

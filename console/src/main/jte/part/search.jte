@@ -1,0 +1,5 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import io.taffrail.console.web.Parameters
+@param Parameters query
+@param String label
+<input type="search" name="q" value="${query.raw("q")}" placeholder="${label}" aria-label="${label}" aria-keyshortcuts="/" autocomplete="off" data-filter>

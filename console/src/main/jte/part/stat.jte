@@ -1,0 +1,4 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@param String label
+@param String value
+<div><dt>${label}</dt><dd>${value}</dd></div>

@@ -1,0 +1,52 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.admin.TopicDescription
+@import io.taffrail.console.pages.Frame
+@param Frame frame
+@param TopicDescription topic
+!{String its = topic.topic(); boolean changes = !frame.readOnly() && !topic.internal();}
+<div class="title">
+  <h1><a class="up" href="/topics">Topics</a>${its}</h1>
+  @if(changes)
+    <div class="actions">
+      <button class="primary" data-open="send">Send a record</button>
+      <button data-open="grow">Add partitions</button>
+      <button data-open="trim">Trim</button>
+      <button data-open="delete">Delete</button>
+    </div>
+  @endif
+</div>
+<nav class="tabs" aria-label="Topic">
+  @template.part.tab(href = link("/topic", "topic", its), label = "Partitions", current = frame.path().equals("/topic"))
+  @template.part.tab(href = link("/records", "topic", its), label = "Records", current = frame.path().equals("/records"))
+  @template.part.tab(href = link("/topic/groups", "topic", its), label = "Groups", current = frame.path().equals("/topic/groups"))
+  @template.part.tab(href = link("/topic/settings", "topic", its), label = "Settings", current = frame.path().equals("/topic/settings"))
+</nav>
+@if(changes)
+  @template.part.dialog(id = "send", title = "Send a record", action = link("/records/send", "topic", its), submit = "Send", content = @`
+    <div class="row">
+      <label>Key<input name="key" placeholder="none" spellcheck="false"></label>
+      <label>Partition<input name="partition" type="number" min="0" max="${topic.partitionCount() - 1}" placeholder="by key"></label>
+    </div>
+    <label>Value<textarea name="value" rows="6" spellcheck="false"></textarea></label>
+    <label class="check"><input type="checkbox" name="tombstone">Send no value (a tombstone)</label>
+    <label>Headers, one in each line<textarea name="headers" rows="2" placeholder="name=value" spellcheck="false"></textarea></label>
+  `)
+  @template.part.dialog(id = "grow", title = "Add partitions", action = link("/topic/add-partitions", "topic", its), submit = "Add", content = @`
+    <p class="muted">Keys then map to other partitions. Partitions cannot be removed again.</p>
+    <label>Number of partitions afterwards<input name="partitions" type="number" required min="${topic.partitionCount() + 1}" value="${topic.partitionCount() + 1}"></label>
+  `)
+  @template.part.dialog(id = "trim", title = "Delete old records", action = link("/topic/trim", "topic", its), submit = "Delete records", danger = true, content = @`
+    <div class="row">
+      <label>Delete<select name="from" data-switch><option value="time">before a time</option><option value="offset">before an offset</option><option value="newest">all records</option></select></label>
+      <label data-when="time">Time in UTC<input name="time" type="datetime-local" step="1" required></label>
+      <label data-when="offset">Offset<input name="offset" type="number" min="0" required></label>
+    </div>
+    <label>Partition<input name="partition" type="number" min="0" max="${topic.partitionCount() - 1}" placeholder="all"></label>
+    @template.part.confirm(text = its)
+  `)
+  @template.part.dialog(id = "delete", title = "Delete the topic", action = link("/topic/delete", "topic", its), submit = "Delete topic", danger = true, content = @`
+    <p class="muted">All its records are deleted for good.</p>
+    @template.part.confirm(text = its)
+  `)
+@endif

@@ -1,0 +1,24 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.ConsumerRecord
+@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.records.Payload
+@import io.taffrail.model.batch.RecordHeader
+@param Frame frame
+@param ConsumerRecord record
+!{String title = "Partition " + record.partition() + ", offset " + count(record.offset()); int headers = Math.min(100, record.headers().size());}
+@template.part.layout(frame = frame, title = title, live = false, content = @`
+  <div class="title"><h1><a class="up" href="/topics">Topics</a><a class="up" href="${link("/records", "topic", record.topic())}">${record.topic()}</a>${title}</h1></div>
+  <section class="card"><div class="content">
+    <p class="muted">
+      Timestamp ${time(record.timestampMs())} UTC · appended ${time(record.appendTimeMs())} UTC ·
+      <a href="${link("/record", "topic", record.topic(), "partition", record.partition(), "offset", record.offset())}">Link to this record</a>
+    </p>
+    @template.part.payload(label = "Key", payload = Payload.of(record.key()))
+    @template.part.payload(label = "Value", payload = Payload.of(record.value()))
+    @for(RecordHeader header : record.headers().subList(0, headers))
+      @template.part.payload(label = "Header " + name(header.key()), payload = Payload.of(Payload.bytesOf(header)))
+    @endfor
+    @if(headers < record.headers().size())<p class="muted">A download has the other ${count(record.headers().size() - headers, "header")}.</p>@endif
+  </div></section>
+`)

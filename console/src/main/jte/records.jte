@@ -1,0 +1,47 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.admin.TopicDescription
+@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.records.RecordQuery
+@import io.taffrail.console.web.Parameters
+@import java.util.List
+@param Frame frame
+@param Parameters query
+@param TopicDescription topic
+@param RecordQuery records
+!{boolean tail = records.from() == RecordQuery.From.LIVE;}
+@template.part.layout(frame = frame, title = topic.topic(), content = @`
+  <script type="module" src="/assets/records.js"></script>
+  @template.part.topicHead(frame = frame, topic = topic)
+  <form class="toolbar" action="/records" role="search">
+    <input type="hidden" name="topic" value="${topic.topic()}">
+    <label>Show<select name="from" data-switch>
+      @for(RecordQuery.From from : RecordQuery.From.values())<option value="${word(from)}" selected="${from == records.from()}">${from.label()}</option>@endfor
+    </select></label>
+    <label data-when="offset">Offset<input name="offset" type="number" min="0" required value="${query.text("offset")}"></label>
+    <label data-when="time">Time in UTC<input name="time" type="datetime-local" step="1" required value="${query.text("time")}"></label>
+    <label>Partition<input name="partition" type="number" min="0" max="${topic.partitionCount() - 1}" placeholder="all" value="${query.text("partition")}"></label>
+    <label class="grow">Containing<input type="search" name="q" maxlength="200" value="${query.raw("q")}" placeholder="any text" aria-keyshortcuts="/" autocomplete="off"></label>
+    <label>In<select name="in">
+      @for(String part : List.of("all", "key", "value", "headers"))<option value="${part}" selected="${query.text("in").equals(part)}">${part.equals("all") ? "all parts" : part}</option>@endfor
+    </select></label>
+    <button class="primary">Search</button>
+  </form>
+  <section class="card">
+    <div class="title">
+      <span id="status" class="muted">Reading…</span>
+      <progress id="progress" aria-label="Progress of the search" value="0" hidden="${tail}"></progress>
+      <div class="actions">
+        @if(tail)
+          <button id="pause">Pause</button>
+        @else
+          <button id="stop">Stop</button>
+          <a class="button" href="${query.with("cursor", "").at("/records/download")}" title="All matches, as JSON lines for taffrail produce --format json">Download</a>
+        @endif
+      </div>
+    </div>
+    <div class="record-line head" aria-hidden="true"><span>Time (UTC)</span><span class="num">Partition</span><span class="num">Offset</span><span>Key</span><span>Value</span></div>
+    <div id="records" data-events="${query.at("/records/events")}"></div>
+    <div id="end" role="status"></div>
+  </section>
+`)

@@ -1,0 +1,44 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.admin.ConfigEntry
+@import io.taffrail.client.admin.TopicDescription
+@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.web.Parameters
+@param Frame frame
+@param Parameters query
+@param TopicDescription topic
+!{boolean changes = !frame.readOnly() && !topic.internal();}
+@template.part.layout(frame = frame, title = topic.topic(), content = @`
+  @template.part.topicHead(frame = frame, topic = topic)
+  @if(query.has("saved"))<p class="note good" role="status">The settings are saved.</p>@endif
+  <form class="card" hx-post="${link("/topic/alter", "topic", topic.topic())}" hx-target="find .outcome" hx-sync="this:drop" autocomplete="off">
+    <div class="scroll"><table class="settings">
+      <thead><tr><th>Setting</th><th>Value</th><th>Source</th>@if(changes)<th>Own value</th>@endif<th>Meaning</th></tr></thead>
+      <tbody>
+      @for(ConfigEntry setting : topic.configs())
+        !{boolean own = setting.source() == ConfigEntry.Source.TOPIC;}
+        <tr>
+          <th scope="row"><code>${setting.name()}</code></th>
+          <td><code>${name(setting.value())}</code> <span class="muted">${inUnits(setting.name(), setting.value())}</span></td>
+          <td><span class="${own ? "badge accent" : "muted"}">${word(setting.source())}</span></td>
+          @if(changes)
+            <td>
+              @if(setting.readOnly())
+                <span class="muted">fixed</span>
+              @else
+                <input name="set.${setting.name()}" value="${own ? setting.value() : ""}" placeholder="${setting.inheritedValue()}" aria-label="${setting.name()}" size="12">
+                <input type="hidden" name="was.${setting.name()}" value="${own ? setting.value() : ""}">
+              @endif
+            </td>
+          @endif
+          <td class="prose">${prose(setting.documentation())}</td>
+        </tr>
+      @endfor
+      </tbody>
+    </table></div>
+    @if(changes)
+      <div class="actions"><span class="muted">An empty field follows the cluster. Units such as 7d and 512MiB work.</span><button class="primary">Save</button></div>
+      <div class="outcome" role="alert"></div>
+    @endif
+  </form>
+`)

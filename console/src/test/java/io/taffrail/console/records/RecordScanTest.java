@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.console.web.Parameters;
+import io.taffrail.model.batch.RecordHeader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class RecordScanTest {
+    private final List<ConsumerRecord> log = new ArrayList<>();
+    private final long[] ends = new long[20];
+
+    private void append(int partition, int gap, long timeMs, String value) {
+        ends[partition] += gap + 1;
+        log.add(
+                new ConsumerRecord(
+                        PartitionRef.of("t", partition),
+                        ends[partition] - 1,
+                        0,
+                        timeMs,
+                        timeMs,
+                        null,
+                        value.getBytes(UTF_8),
+                        List.of()));
+    }
+
+    private List<Range> all() {
+        return IntStream.range(0, ends.length)
+                .mapToObj(each -> new Range(PartitionRef.of("t", each), 0, ends[each]))
+                .toList();
+    }
+
+    private RecordScan scan(List<Range> ranges, String text, boolean backwards, int limit)
+            throws IOException {
+        RecordScan scan =
+                new RecordScan(
+                        ranges,
+                        new RecordFilter(new Parameters(Map.of("q", text))),
+                        backwards,
+                        limit);
+        scan.run(
+                (windows, sink) -> {
+                    for (Range window : windows) {
+                        for (ConsumerRecord record : log) {
+                            if (record.partition() == window.partition().partition()
+                                    && record.offset() >= window.from()
+                                    && record.offset() < window.to()) {
+                                sink.accept(record);
+                            }
+                        }
+                    }
+                });
+        return scan;
+    }
+
+    /** The logs have gaps as after compaction, and clocks that stand still or go back. */
+    @Test
+    void thePagesHaveEachMatchOnceAndEachPartitionInOrder() throws IOException {
+        Random random = new Random(1);
+        for (int i = 0; i < 1_500; i++) {
+            append(
+                    random.nextInt(1 + random.nextInt(19)),
+                    random.nextInt(10) == 0 ? 40 : 0,
+                    i / 10 + random.nextInt(5),
+                    random.nextInt(4) == 0 ? "a Hit" : "miss");
+        }
+        for (boolean backwards : List.of(true, false)) {
+            for (int limit : List.of(1, 7, 50)) {
+                List<RecordRow> seen = new ArrayList<>();
+                List<Range> rest = all();
+                while (rest.stream().anyMatch(range -> range.size() > 0)) {
+                    RecordScan page = scan(rest, "hIT", backwards, limit);
+                    assertThat(page.rows()).hasSizeLessThanOrEqualTo(limit);
+                    seen.addAll(page.rows());
+                    rest = page.rest();
+                }
+                if (backwards) {
+                    Collections.reverse(seen);
+                }
+                assertThat(seen.stream().collect(Collectors.groupingBy(RecordRow::partition)))
+                        .isEqualTo(
+                                log.stream()
+                                        .filter(record -> record.value()[0] == 'a')
+                                        .map(RecordRow::of)
+                                        .collect(Collectors.groupingBy(RecordRow::partition)));
+            }
+        }
+    }
+
+    @Test
+    void findsTheNewestOfAllPartitionsWithoutReadingAll() throws IOException {
+        for (int i = 0; i < 20_000; i++) {
+            append(i < 19_960 ? i % 20 : 3, 0, i, "");
+        }
+
+        RecordScan scan = scan(all(), "", true, 50);
+
+        assertThat(scan.rows().stream().map(RecordRow::timestampMs))
+                .isEqualTo(LongStream.range(0, 50).mapToObj(i -> 19_999 - i).toList());
+        assertThat(scan.scanned()).isLessThan(1_000);
+    }
+
+    @Test
+    void searchesOnlyTheChosenPart() {
+        ConsumerRecord record =
+                new ConsumerRecord(
+                        PartitionRef.of("t", 0),
+                        0,
+                        0,
+                        0,
+                        0,
+                        "one".getBytes(UTF_8),
+                        null,
+                        List.of(RecordHeader.of("two", "three".getBytes(UTF_8))));
+
+        assertThat(
+                        Stream.of(
+                                        "one all",
+                                        "one key",
+                                        "one value",
+                                        "two headers",
+                                        "three all",
+                                        "three key",
+                                        "ones all")
+                                .filter(
+                                        search ->
+                                                new RecordFilter(
+                                                                new Parameters(
+                                                                        Map.of(
+                                                                                "q",
+                                                                                search.split(
+                                                                                                " ",
+                                                                                                -1)[
+                                                                                        0],
+                                                                                "in",
+                                                                                search.split(
+                                                                                                " ",
+                                                                                                -1)[
+                                                                                        1])))
+                                                        .test(record)))
+                .containsExactly("one all", "one key", "two headers", "three all");
+    }
+}
