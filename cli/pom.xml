@@ -31,6 +31,10 @@
     </dependency>
     <dependency>
       <groupId>io.taffrail</groupId>
+      <artifactId>console</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.taffrail</groupId>
       <artifactId>broker-node</artifactId>
     </dependency>
     <dependency>

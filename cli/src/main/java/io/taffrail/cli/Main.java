@@ -7,6 +7,7 @@ import io.taffrail.cli.apply.ApplyCommand;
 import io.taffrail.cli.bench.BenchCommand;
 import io.taffrail.cli.cluster.BrokerCommand;
 import io.taffrail.cli.cluster.ClusterCommand;
+import io.taffrail.cli.console.ConsoleCommand;
 import io.taffrail.cli.group.GroupCommand;
 import io.taffrail.cli.log.LogCommand;
 import io.taffrail.cli.node.DevClusterCommand;
@@ -107,6 +108,7 @@ public final class Main {
         commands.put("quota", () -> new QuotaCommand(streams, connection));
         commands.put("apply", () -> new ApplyCommand(streams, connection));
         commands.put("top", () -> new TopCommand(streams, connection));
+        commands.put("console", () -> new ConsoleCommand(streams, connection));
         commands.put("bench", () -> BenchCommand.commandLine(streams, connection));
         commands.put("log", () -> LogCommand.commandLine(streams));
         commands.put("recovery", () -> RecoveryCommand.commandLine(streams));

@@ -104,6 +104,7 @@ class AllOptionsTest {
                 .containsExactlyInAnyOrder(
                         "taffrail server",
                         "taffrail dev-cluster",
+                        "taffrail console",
                         "taffrail quickstart",
                         "taffrail completion");
     }

@@ -4,7 +4,9 @@ package io.taffrail.cli.node;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
+import io.taffrail.cli.console.ConsoleCommand;
 import io.taffrail.client.Credentials;
+import io.taffrail.console.Console;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -94,7 +96,16 @@ public final class DevClusterCommand implements Callable<Integer> {
         AtExit stop = AtExit.run(cluster::stop);
         try {
             start(cluster);
-            new NodeKeeper(cluster, streams.err()).run();
+            // Beside nodes on other ports, the usual one is left to another cluster.
+            int wanted =
+                    cluster.addresses(0).api().port() == DEFAULT_PORT ? ConsoleCommand.PORT : 0;
+            Credentials identity =
+                    secure ? new DevSecurity(directory).administrator() : Credentials.NONE;
+            try (Console console =
+                    ConsoleCommand.startBeside(cluster.bootstrap(), identity, wanted)) {
+                showAddresses(cluster, console);
+                new NodeKeeper(cluster, streams.err()).run();
+            }
             return ExitCode.OK;
         } catch (IOException e) {
             if (cluster.isStopping()) {
@@ -128,7 +139,6 @@ public final class DevClusterCommand implements Callable<Integer> {
         cluster.awaitReady();
         double seconds = (System.nanoTime() - started) / 1e9;
         streams.err().println(String.format(Locale.ROOT, "ready after %.1f s", seconds));
-        showAddresses(cluster);
     }
 
     private void requireSense() {
@@ -188,7 +198,7 @@ public final class DevClusterCommand implements Callable<Integer> {
                         + ": omit this option, or use another --data");
     }
 
-    private void showAddresses(LocalCluster cluster) throws IOException {
+    private void showAddresses(LocalCluster cluster, Console console) throws IOException {
         Table table = new Table("NODE", "CLIENTS", "HTTP", "PROCESS", "LOG");
         for (int node = 0; node < cluster.size(); node++) {
             table.row(
@@ -199,6 +209,7 @@ public final class DevClusterCommand implements Callable<Integer> {
                     cluster.logFile(node));
         }
         table.writeTo(streams.out());
+        streams.err().println("console on " + console.url());
         if (secure) {
             streams.err()
                     .println(

@@ -3,10 +3,13 @@ package io.taffrail.cli.quickstart;
 
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.console.ConsoleCommand;
 import io.taffrail.cli.node.LocalCluster;
 import io.taffrail.cli.node.NodeKeeper;
 import io.taffrail.cli.records.InputFile;
+import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.console.Console;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -74,8 +77,11 @@ public final class QuickstartCommand implements Callable<Integer> {
                 if (noWait) {
                     tour.sayHowToStay();
                 } else {
-                    tour.sayWhatNext();
-                    new NodeKeeper(nodes, streams.err()).run();
+                    try (Console console =
+                            ConsoleCommand.startBeside(nodes.bootstrap(), Credentials.NONE, 0)) {
+                        tour.sayWhatNext(console.url());
+                        new NodeKeeper(nodes, streams.err()).run();
+                    }
                 }
                 return ExitCode.OK;
             } catch (IOException | TaffrailException e) {

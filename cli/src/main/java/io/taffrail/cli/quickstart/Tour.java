@@ -96,10 +96,11 @@ final class Tour {
     }
 
     /** Explains what to try while the nodes run. */
-    void sayWhatNext() throws IOException {
+    void sayWhatNext(String console) throws IOException {
         narration.say(
                 """
-                All steps succeeded. While the nodes run, try these commands in another terminal:
+                All steps succeeded. While the nodes run, see them in a browser at %s
+                or try these commands in another terminal:
 
                   export TAFFRAIL_BOOTSTRAP=%s
                   bin/taffrail consume %s
@@ -111,6 +112,7 @@ final class Tour {
                 To run a cluster that keeps its data:  bin/taffrail dev-cluster --data DIR
                 Press Ctrl-C to stop the nodes and remove their data.
                 """
-                        .formatted(cluster.bootstrap(), TOPIC, TOPIC, TOPIC, cluster.pid(0)));
+                        .formatted(
+                                console, cluster.bootstrap(), TOPIC, TOPIC, TOPIC, cluster.pid(0)));
     }
 }

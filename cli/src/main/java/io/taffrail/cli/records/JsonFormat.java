@@ -6,6 +6,7 @@ import static io.taffrail.cli.JsonLines.int64;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.client.ConsumerRecord;
+import io.taffrail.console.records.RecordSink;
 import io.taffrail.model.batch.RecordHeader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -15,7 +16,12 @@ import java.nio.ByteBuffer;
  * Format for records as JSON of the message {@code ConsumedRecord}, with topic and partition. Bytes
  * are in base64.
  */
-final class JsonFormat implements RecordFormat {
+public final class JsonFormat implements RecordFormat {
+    /** Returns a writer of this format for the console's downloads. */
+    public static RecordSink export(OutputStream out) throws IOException {
+        return new JsonFormat().to(out)::write;
+    }
+
     @Override
     public Sink to(OutputStream out) throws IOException {
         JsonLines lines = new JsonLines(out);

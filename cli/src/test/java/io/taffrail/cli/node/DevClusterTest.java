@@ -11,6 +11,7 @@ import java.io.BufferedReader;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -95,6 +96,8 @@ class DevClusterTest {
         Process first = start("--nodes", 2, "--port", port);
         try (BufferedReader in = output(first)) {
             String said = readTo(in, "Press Ctrl-C to stop");
+            URI console = URI.create(said.replaceFirst("(?s).*console on (\\S+).*", "$1/healthz"));
+            assertThat(console.toURL().openStream()).hasContent("ok");
             assertThat(said)
                     .containsPattern("0 +127.0.0.1:" + port + " +127.0.0.1:" + (port + 2))
                     .contains("TAFFRAIL_BOOTSTRAP=127.0.0.1:" + port + ",127.0.0.1:" + (port + 10));

@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.console;
+
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.records.JsonFormat;
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Credentials;
+import io.taffrail.console.Console;
+import io.taffrail.console.ConsoleSettings;
+import io.taffrail.console.web.ConsoleTls;
+import io.taffrail.model.HostPort;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code taffrail console}. */
+@Command(
+        name = "console",
+        description = {
+            "Serve pages that show the cluster, its topics, records and groups, until Ctrl-C.",
+            "On a loopback address, visitors have this command's permissions. On any other address, or with --host,"
+                    + " each user signs in with a token, over TLS."
+        })
+public final class ConsoleCommand implements Callable<Integer> {
+    /** Port of the pages unless an option names another. */
+    public static final int PORT = 9680;
+
+    private final Streams streams;
+    private final Connection connection;
+
+    @Spec private CommandSpec spec;
+
+    @Option(
+            names = "--listen",
+            paramLabel = "HOST:PORT",
+            defaultValue = "127.0.0.1:" + PORT,
+            description = "Serve the pages on this address. Default: ${DEFAULT-VALUE}.")
+    private String listen;
+
+    @Option(
+            names = "--host",
+            paramLabel = "HOST",
+            description =
+                    "Accept this host name in the addresses of browsers, beside localhost. Can be repeated.")
+    private List<String> hosts = List.of();
+
+    @Option(
+            names = "--https-cert",
+            paramLabel = "FILE",
+            description =
+                    "Serve HTTPS with the certificate in this PEM file, which is read again when it changes.")
+    private Path certificate;
+
+    @Option(
+            names = "--https-key",
+            paramLabel = "FILE",
+            description = "Use this key of that certificate.")
+    private Path key;
+
+    @Option(
+            names = "--share-identity",
+            description = "Let every visitor use this command's permissions, without signing in.")
+    private boolean shareIdentity;
+
+    @Option(names = "--read-only", description = "Refuse all changes.")
+    private boolean readOnly;
+
+    public ConsoleCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        try (Console console = start()) {
+            streams.err().println("console on " + console.url() + ". Press Ctrl-C to stop it");
+            console.join();
+        }
+        return ExitCode.OK;
+    }
+
+    private Console start() throws IOException {
+        if ((certificate == null) != (key == null)) {
+            throw wrong("--https-cert and --https-key belong together: set both or none");
+        }
+        for (String host : hosts) {
+            if (!host.matches("[A-Za-z0-9._-]+|[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*")) {
+                throw wrong(
+                        "--host is '"
+                                + host
+                                + "', but must be a host name without scheme and port");
+            }
+        }
+        HostPort address;
+        try {
+            address = HostPort.parseListener(listen);
+        } catch (IllegalArgumentException e) {
+            throw wrong("--listen: " + e.getMessage());
+        }
+        Optional<ConsoleTls.PemFiles> tls =
+                Optional.ofNullable(certificate).map(file -> new ConsoleTls.PemFiles(file, key));
+        try {
+            return start(
+                    new ConsoleSettings(
+                            connection.settings(), address, hosts, tls, shareIdentity, readOnly));
+        } catch (IllegalArgumentException e) {
+            throw wrong(e.getMessage());
+        }
+    }
+
+    private ParameterException wrong(String message) {
+        return new ParameterException(spec.commandLine(), message);
+    }
+
+    /** Starts a console whose downloads {@code produce --format json} reads. */
+    public static Console start(ConsoleSettings settings) throws IOException {
+        try {
+            return Console.start(settings, JsonFormat::export);
+        } catch (IOException e) {
+            throw new CommandFailedException(e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Starts a console for a cluster on this machine. Takes a free port if {@code port} is in use.
+     */
+    public static Console startBeside(String bootstrap, Credentials credentials, int port)
+            throws IOException {
+        ClientSettings client = Connection.settings(bootstrap).withCredentials(credentials);
+        try {
+            return start(ConsoleSettings.onLoopback(client, port));
+        } catch (IOException e) {
+            return start(ConsoleSettings.onLoopback(client, 0));
+        }
+    }
+}
