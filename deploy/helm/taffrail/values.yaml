@@ -122,6 +122,14 @@ prometheusRule:
   enabled: false
   labels: {}
 
+# The web console. Without tlsSecret, only `kubectl port-forward` reaches it, and the nodes must not enforce TLS.
+console:
+  enabled: false
+  readOnly: false
+  tlsSecret: "" # Secret with tls.crt and tls.key for its pages. It then has a Service, and users sign in with their tokens
+  hosts: [] # names under which browsers reach it, beside those of that Service
+  resources: {} # default: 100m of CPU, 512Mi of memory, at most 1Gi
+
 # ConfigMap with the dashboard, for the sidecar of Grafana.
 dashboard:
   enabled: false

@@ -18,6 +18,12 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/component: node
 {{- end }}
 
+{{- define "taffrail.consoleSelector" -}}
+app.kubernetes.io/name: taffrail
+app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/component: console
+{{- end }}
+
 {{- define "taffrail.labels" -}}
 {{ include "taffrail.selector" . }}
 {{ include "taffrail.release" . }}

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kubernetes.client.openapi.models.V1ConfigMap;
 import io.kubernetes.client.openapi.models.V1Container;
+import io.kubernetes.client.openapi.models.V1Deployment;
+import io.kubernetes.client.openapi.models.V1Service;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
 import io.taffrail.broker.config.ConfigException;
 import io.taffrail.broker.config.NodeConfig;
@@ -46,6 +48,60 @@ final class ChartTest {
         ManifestRules.check(manifest, 3);
         assertThat(container(manifest).getImage())
                 .isEqualTo("taffrail:" + System.getProperty("taffrail.version"));
+    }
+
+    @Test
+    void withoutTlsTheConsoleListensOnlyInItsPod() throws IOException, ConfigException {
+        Manifest manifest =
+                Manifest.parse(Helm.template("--set=console.enabled=true,console.readOnly=true"));
+
+        ManifestRules.check(manifest, 3); // no Service leads to it
+        assertThat(
+                        manifest.only(V1Deployment.class)
+                                .getSpec()
+                                .getTemplate()
+                                .getSpec()
+                                .getContainers()
+                                .get(0)
+                                .getArgs())
+                .containsExactly("console", "--bootstrap=taffrail:9650", "--read-only");
+    }
+
+    @Test
+    void withTlsTheConsoleTakesTokensAndLacksTheKeyOfTheNodes() throws IOException {
+        String secured = "--set=console.enabled=true,tls.secret=nodes,tls.principal=cert:node";
+        Manifest manifest =
+                Manifest.parse(
+                        Helm.template(
+                                secured,
+                                "--set=console.tlsSecret=pages,console.hosts={logs.example}"));
+
+        var pod = manifest.only(V1Deployment.class).getSpec().getTemplate();
+        assertThat(pod.getSpec().getContainers().get(0).getArgs())
+                .contains(
+                        "--listen=0.0.0.0:9680",
+                        "--host=logs.example",
+                        "--https-key=/etc/taffrail-console/tls.key")
+                .doesNotContain("--share-identity");
+        assertThat(pod.getSpec().getVolumes())
+                .filteredOn(
+                        volume ->
+                                volume.getSecret() != null
+                                        && volume.getSecret().getSecretName().equals("nodes"))
+                .flatExtracting(volume -> volume.getSecret().getItems())
+                .extracting(item -> item.getKey())
+                .containsExactly("ca.crt");
+        assertThat(manifest.all(V1Service.class))
+                .filteredOn(
+                        service ->
+                                pod.getMetadata()
+                                        .getLabels()
+                                        .entrySet()
+                                        .containsAll(service.getSpec().getSelector().entrySet()))
+                .extracting(service -> service.getMetadata().getName())
+                .containsExactly("taffrail-console");
+        assertThatThrownBy(() -> Helm.template(secured))
+                .hasMessageContaining("Set console.tlsSecret");
     }
 
     @Test

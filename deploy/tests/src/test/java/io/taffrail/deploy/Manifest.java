@@ -6,6 +6,7 @@ import com.google.gson.JsonElement;
 import io.kubernetes.client.common.KubernetesObject;
 import io.kubernetes.client.openapi.JSON;
 import io.kubernetes.client.openapi.models.V1ConfigMap;
+import io.kubernetes.client.openapi.models.V1Deployment;
 import io.kubernetes.client.openapi.models.V1Job;
 import io.kubernetes.client.openapi.models.V1NetworkPolicy;
 import io.kubernetes.client.openapi.models.V1Pod;
@@ -36,14 +37,24 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
 record Manifest(List<KubernetesObject> objects, Map<String, String> custom) {
     private static final Map<String, Class<? extends KubernetesObject>> TYPES =
             Map.of(
-                    "v1 ConfigMap", V1ConfigMap.class,
-                    "v1 Pod", V1Pod.class,
-                    "v1 Service", V1Service.class,
-                    "v1 ServiceAccount", V1ServiceAccount.class,
-                    "apps/v1 StatefulSet", V1StatefulSet.class,
-                    "batch/v1 Job", V1Job.class,
-                    "networking.k8s.io/v1 NetworkPolicy", V1NetworkPolicy.class,
-                    "policy/v1 PodDisruptionBudget", V1PodDisruptionBudget.class);
+                    "v1 ConfigMap",
+                    V1ConfigMap.class,
+                    "v1 Pod",
+                    V1Pod.class,
+                    "v1 Service",
+                    V1Service.class,
+                    "v1 ServiceAccount",
+                    V1ServiceAccount.class,
+                    "apps/v1 StatefulSet",
+                    V1StatefulSet.class,
+                    "apps/v1 Deployment",
+                    V1Deployment.class,
+                    "batch/v1 Job",
+                    V1Job.class,
+                    "networking.k8s.io/v1 NetworkPolicy",
+                    V1NetworkPolicy.class,
+                    "policy/v1 PodDisruptionBudget",
+                    V1PodDisruptionBudget.class);
     private static final Set<String> CUSTOM =
             Set.of("ServiceMonitor", "PrometheusRule", "Certificate", "GRPCRoute");
     private static final Pattern TYPE =
