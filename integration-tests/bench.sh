@@ -9,6 +9,7 @@
 #   bench.sh compare [options]     Taffrail and Kafka in turn; --help lists the options
 #   bench.sh clients [options]     the Python, Go and Node packages beside Kafka's clients; --help lists the options
 #   bench.sh security [FLOOD...]   what TLS and permissions cost; a client beside floods
+#   bench.sh console               the console: a killed node, and lists of 10,000 partitions and 1,000 groups
 #   bench.sh jmh [pattern] [...]   JMH's own command line; -h lists the options
 #
 # MVN_ARGS (such as -o) go to Maven, JAVA_ARGS to the measured JVM.
@@ -77,7 +78,7 @@ command=${1:-}
 if (($# > 0)); then
     shift
 fi
-if [[ $command == store || $command == failover || $command == security || $command == jmh ]] && [[ ! -f $class_path_file ]]; then
+if [[ $command == store || $command == failover || $command == security || $command == console || $command == jmh ]] && [[ ! -f $class_path_file ]]; then
     build
 fi
 case $command in
@@ -98,6 +99,11 @@ case $command in
         # shellcheck disable=SC2046,SC2086
         exec "$java" -Xms1g -Xmx1g $(jvm_args) ${JAVA_ARGS:-} \
             -cp "$(class_path)" io.taffrail.benchmark.security.SecurityBenchmark "$@"
+        ;;
+    console)
+        # shellcheck disable=SC2046,SC2086
+        exec "$java" -Xmx1g $(jvm_args) ${JAVA_ARGS:-} \
+            -cp "$(class_path)" io.taffrail.benchmark.console.ConsoleBenchmark
         ;;
     compare | clients)
         [[ -f $class_path_file && -z $(find "$root"/{*,*/*}/src/main -newer "$class_path_file" -print -quit) ]] || build

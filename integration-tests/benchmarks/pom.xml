@@ -11,7 +11,7 @@
   </parent>
   <artifactId>benchmarks</artifactId>
   <name>Taffrail: benchmarks</name>
-  <description>Benchmarks of the store, of failover and of security, and the comparison with Kafka. Run them with ../bench.sh.</description>
+  <description>Benchmarks of the store, of failover, of security and of the console, and the comparison with Kafka. Run them with ../bench.sh.</description>
 
   <dependencies>
     <dependency>

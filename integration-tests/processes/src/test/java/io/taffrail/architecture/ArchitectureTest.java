@@ -56,6 +56,8 @@ class ArchitectureTest {
                     .definedBy("io.taffrail.broker..")
                     .layer("client")
                     .definedBy("io.taffrail.client..")
+                    .layer("console")
+                    .definedBy("io.taffrail.console..")
                     .layer("cli")
                     .definedBy("io.taffrail.cli..")
                     .layer("tests")
@@ -76,7 +78,9 @@ class ArchitectureTest {
                     .whereLayer("client")
                     .mayOnlyAccessLayers("model", "api")
                     .whereLayer("cli")
-                    .mayOnlyAccessLayers("model", "store", "client", "broker")
+                    .mayOnlyAccessLayers("model", "store", "client", "broker", "console")
+                    .whereLayer("console")
+                    .mayOnlyAccessLayers("model", "api", "client")
                     .whereLayer("tests")
                     .mayNotBeAccessedByAnyLayer();
 
@@ -128,6 +132,21 @@ class ArchitectureTest {
                                                     "io.taffrail.client.control")))
                     .because(
                             "the one exception is client.control, which has the messages for JSON");
+
+    @ArchTest
+    static final ArchRule THE_CONSOLE_IS_AN_ORDINARY_CLIENT =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.taffrail.console..")
+                    .should()
+                    .dependOnClassesThat(
+                            resideInAPackage("io.taffrail.client..")
+                                    .or(resideInAPackage("io.taffrail.api.."))
+                                    .and(
+                                            resideOutsideOfPackages(
+                                                    "io.taffrail.client",
+                                                    "io.taffrail.client.admin",
+                                                    "io.taffrail.api.transport")));
 
     @ArchTest
     static final ArchRule THE_COMMAND_LINE_SEES_PROTOBUF_ONLY_TO_PRINT_JSON =

@@ -178,6 +178,12 @@ enum Toolchain {
             Path copy = prepared(folder);
             Files.copy(ADAPTERS.resolve("adapter.mjs"), copy.resolve("adapter.mjs"));
             Files.copy(BENCHMARKS.resolve("bench.mjs"), copy.resolve("bench.mjs"));
+            for (String script : List.of("live.js", "charts.js", "records.js")) {
+                Files.copy(
+                        ROOT.resolve("console/src/main/resources/io/taffrail/console")
+                                .resolve(script),
+                        copy.resolve(script));
+            }
             return List.of(Command.of("npm", "run", "check").in(copy));
         }
     };

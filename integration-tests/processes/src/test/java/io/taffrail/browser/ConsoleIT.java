@@ -1,0 +1,421 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.browser;
+
+import static io.taffrail.browser.Chromium.expect;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.AriaRole;
+import io.taffrail.client.GroupConsumer;
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.GroupReset;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.cluster.ClusterNode;
+import io.taffrail.cluster.ClusterOptions;
+import io.taffrail.cluster.ClusterProcesses;
+import io.taffrail.node.Taffrail;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Walks through the console of three nodes in a browser. */
+@Timeout(300)
+class ConsoleIT {
+    private static final String MARKUP = "<img src=x onerror=alert(1)>\"'</pre><b>bold";
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    @TempDir private static Path folder;
+    private static Chromium chromium;
+    private static ClusterProcesses cluster;
+    private static TaffrailClient client;
+    private static Taffrail taffrail;
+    private static ConsoleProcess console;
+
+    private Page page;
+
+    @BeforeAll
+    static void start() throws Exception {
+        chromium = new Chromium();
+        cluster = ClusterProcesses.start(folder.resolve("cluster"), ClusterOptions.combined(3));
+        taffrail = new Taffrail(folder, cluster.node(0).api());
+        console = ConsoleProcess.start(taffrail);
+        client = TaffrailClient.connect(cluster.bootstrap());
+    }
+
+    @BeforeEach
+    void openTab() {
+        page = chromium.open(console.url());
+    }
+
+    @AfterEach
+    void closeTab() {
+        chromium.finish(page);
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        for (AutoCloseable each : Arrays.asList(chromium, client, console, cluster)) {
+            if (each != null) {
+                each.close();
+            }
+        }
+    }
+
+    private static void fill(String topic, int partitions, int records) {
+        client.admin().createTopic(NewTopic.named(topic).withPartitionCount(partitions)).join();
+        try (Producer producer = client.newProducer()) {
+            for (int i = 0; i < records; i++) {
+                var unused =
+                        producer.send(
+                                ProducerRecord.of(topic, "v" + i + ";")
+                                        .withPartition(i % partitions));
+            }
+        }
+    }
+
+    private static void send(ProducerRecord record) {
+        try (Producer producer = client.newProducer()) {
+            producer.send(record).join();
+        }
+    }
+
+    private void click(AriaRole role, String name) {
+        page.getByRole(role, new Page.GetByRoleOptions().setName(name).setExact(true))
+                .last()
+                .click();
+    }
+
+    private Locator inDialog(String selector) {
+        return page.locator("dialog[open] " + selector);
+    }
+
+    private Locator rows() {
+        return page.locator("#records > details");
+    }
+
+    /** Presses Tab until the element with a text has the focus, and then Enter. */
+    private void reach(String text) {
+        for (int presses = 0;
+                !text.equals(page.evaluate("document.activeElement.textContent"));
+                presses++) {
+            assertThat(presses).as("presses of Tab to reach '%s'", text).isLessThan(40);
+            page.keyboard().press("Tab");
+        }
+        page.keyboard().press("Enter");
+    }
+
+    @Test
+    void theClusterPageShowsAKilledNodeAndItsReturn() throws Exception {
+        fill("mapped", 3, 3);
+        page.navigate("/");
+        expect(page.locator("#health h2")).hasText("Healthy");
+        expect(page.locator("#brokers meter")).hasCount(3);
+        expect(page.locator("#quorum")).containsText("leader");
+        expect(page.locator(".chart canvas")).hasCount(2);
+        Locator mapped = page.locator("#map tr:has(a:text-is('mapped'))");
+        expect(mapped.locator(".leader")).hasCount(3);
+        page.locator("#brokers a").nth(1).focus();
+
+        cluster.node(0).kill(); // the only one whose address the console was given
+        try {
+            expect(page.locator("#brokers tbody tr").first()).containsText("fenced");
+            expect(page.locator("#health")).containsText("Broker 0 is fenced.");
+            expect(mapped.locator(".behind")).hasCount(3);
+            expect(page.locator(":focus")).hasText("Broker 1");
+        } finally {
+            cluster.node(0).start();
+        }
+
+        expect(page.locator("#health h2")).hasText("Healthy");
+        click(AriaRole.LINK, "Broker 2");
+        expect(page.locator("#disks")).containsText("node-2");
+        expect(page.locator("#settings tr:has(code:text-is('node.id'))")).containsText("--set");
+        click(AriaRole.LINK, "Access");
+        expect(page.locator("#caller")).containsText("You are anonymous");
+    }
+
+    @Test
+    void figuresAreMarkedAsOldWhileTheClusterIsAway() throws Exception {
+        fill("stays", 1, 1);
+        page.navigate("/topics");
+        expect(page.locator("#topics")).containsText("stays");
+
+        for (ClusterNode node : cluster.nodes()) {
+            node.kill();
+        }
+        try {
+            expect(page.locator("#outage")).containsText("These figures are old");
+            expect(page.locator("#topics")).containsText("stays");
+        } finally {
+            for (ClusterNode node : cluster.nodes()) {
+                node.launch();
+            }
+            taffrail.runHere("cluster", "health", "--wait", "2m").requireDone();
+        }
+
+        expect(page.locator("#outage p")).hasCount(0);
+    }
+
+    @Test
+    void aTopicIsCreatedAndDeletedByKeyboard() {
+        page.navigate("/topics");
+        reach("Create topic");
+        page.keyboard().type("not a name\n");
+        expect(inDialog(".outcome")).containsText("not a name");
+        page.keyboard().press("ControlOrMeta+A");
+        page.keyboard().type("typed\n");
+        expect(page.locator("h1")).containsText("typed");
+        page.waitForLoadState();
+
+        reach("Delete");
+        page.keyboard().type("other\n");
+        expect(inDialog(".outcome")).containsText("Nothing was deleted");
+        assertThat(client.admin().listTopics("typed", false).join()).hasSize(1);
+        page.keyboard().press("ControlOrMeta+A");
+        page.keyboard().type("typed\n");
+
+        page.waitForURL("**/topics");
+        page.keyboard().type("/typed");
+        expect(page.locator("#topics")).containsText("No topic has this text");
+        assertThat(page.url()).endsWith("/topics?q=typed");
+    }
+
+    @Test
+    void aTopicIsAlteredGrowsAndIsTrimmed() throws Exception {
+        fill("altered", 1, 10);
+        page.navigate("/topic/settings?topic=altered");
+        page.fill("[name='set.retention.ms']", "3d");
+        click(AriaRole.BUTTON, "Save");
+        expect(page.locator("tr:has(code:text-is('retention.ms'))"))
+                .containsText(Pattern.compile("259200000\\s+\\(3 d\\)\\s+topic"));
+
+        page.waitForLoadState();
+        click(AriaRole.BUTTON, "Add partitions");
+        click(AriaRole.BUTTON, "Add");
+        expect(page.locator("#partitions tbody tr")).hasCount(2);
+
+        page.waitForLoadState();
+        click(AriaRole.BUTTON, "Trim");
+        inDialog("[name=from]").selectOption("offset");
+        inDialog("[name=offset]").fill("4");
+        inDialog("[name=partition]").fill("0");
+        inDialog("[name=confirm]").fill("altered");
+        click(AriaRole.BUTTON, "Delete records");
+        expect(page.locator("#partitions tbody tr .num").first()).hasText("4");
+        assertThat(taffrail.runHere("topic", "list", "--sizes", "--prefix", "altered").out())
+                .containsPattern("altered +2 +[12] +3 +6 +[1-9]");
+    }
+
+    @Test
+    void oneRecordIsFoundAmongAMillion() {
+        fill("million", 4, 1_000_000);
+        page.navigate("/records?topic=million");
+        expect(rows()).hasCount(50);
+        String newest = rows().first().getAttribute("id");
+        assertThat(newest).endsWith("-249999");
+        click(AriaRole.LINK, "Older records");
+        page.waitForURL("**cursor=*");
+        expect(rows()).hasCount(50);
+        expect(page.locator("#" + newest)).hasCount(0);
+
+        page.fill("[name=q]", "V123457;");
+        page.press("[name=q]", "Enter");
+
+        expect(page.locator("#status")).hasText("Searched 1,000,000 of 1,000,000 records, found 1");
+        expect(rows()).hasId("record-1-30864");
+        page.navigate("/records?topic=million&partition=2&from=offset&offset=1000&limit=2");
+        expect(rows().locator("code")).hasText(new String[] {"v4002;", "v4006;"});
+        page.navigate("/records?topic=million&partition=3&from=time&time=2020-01-01T00:00&limit=1");
+        expect(rows().locator("code")).hasText("v3;");
+
+        page.route("**/records/events*", unanswered -> {});
+        page.navigate("/records?topic=million&q=absent");
+        click(AriaRole.BUTTON, "Stop");
+        expect(page.locator("#status")).containsText("Stopped.");
+    }
+
+    @Test
+    void markupStaysTextAndADownloadCanBeProducedAgain() throws Exception {
+        fill("markup", 1, 0);
+        fill("copy", 1, 0);
+        send(ProducerRecord.of("markup", new byte[] {0, 1, -1}));
+        send(ProducerRecord.of("markup", "{\"a\":[1]}"));
+        page.navigate("/topic?topic=markup");
+        click(AriaRole.BUTTON, "Send a record");
+        inDialog("[name=key]").fill(MARKUP);
+        inDialog("[name=value]").fill(MARKUP);
+        inDialog("[name=headers]").fill("<b>name=" + MARKUP);
+        click(AriaRole.BUTTON, "Send");
+        click(AriaRole.LINK, "offset 2");
+        expect(page.locator("pre")).hasText(new String[] {MARKUP, MARKUP, MARKUP});
+        expect(page.locator("main img, main b")).hasCount(0);
+
+        page.navigate("/records?topic=markup");
+        expect(rows()).hasCount(3);
+        rows().locator("summary").all().forEach(summary -> summary.press("Enter"));
+        expect(page.locator("pre.json")).hasText("{ \"a\": [ 1 ] }");
+        expect(page.locator("pre.hex")).containsText("00 01 ff");
+        expect(page.locator("pre.text")).hasCount(3);
+        expect(page.locator("main img, main b")).hasCount(0);
+
+        Path file = folder.resolve("download.jsonl");
+        page.waitForDownload(() -> click(AriaRole.LINK, "Download")).saveAs(file);
+        taffrail.runHere("produce", "copy", "--format", "json", file.toString()).requireDone();
+        assertThat(contents("copy")).hasSize(3).isEqualTo(contents("markup"));
+    }
+
+    private static List<String> contents(String topic) throws IOException {
+        return taffrail.runHere("consume", topic, "--until-end", "--format", "json")
+                .out()
+                .lines()
+                .map(line -> line.replaceAll("\"(topic|leaderEpoch|appendTimeMs)\":[^,]*,", ""))
+                .toList();
+    }
+
+    @Test
+    void aTailPausesWithoutLosingRecords() {
+        fill("tailed", 2, 2);
+        page.navigate("/records?topic=tailed&from=live");
+        expect(page.locator("#status")).hasText("0 new records");
+        send(ProducerRecord.of("tailed", "first"));
+        expect(rows()).hasCount(1);
+
+        click(AriaRole.BUTTON, "Pause");
+        send(ProducerRecord.of("tailed", "second"));
+        expect(page.locator("#status")).hasText("Paused. 2 new records");
+        assertThat(rows().count()).isEqualTo(1);
+        click(AriaRole.BUTTON, "Resume");
+
+        expect(rows().locator("code")).hasText(new String[] {"second", "first"});
+    }
+
+    @Test
+    void tailsAreLimitedAndEndWithTheirTabs() throws Exception {
+        fill("limited", 1, 1);
+        String one = "/record?topic=limited&partition=0&offset=0";
+        URI url = URI.create(console.url());
+        List<Socket> tabs = new ArrayList<>();
+        try {
+            for (int i = 0; i < 20; i++) {
+                tabs.add(new Socket(url.getHost(), url.getPort()));
+                tabs.get(i)
+                        .getOutputStream()
+                        .write(
+                                "GET /records/events?topic=limited&from=live HTTP/1.1\r\nHost: localhost\r\n\r\n"
+                                        .getBytes(UTF_8));
+                assertThat(tabs.get(i).getInputStream().read()).isEqualTo('H');
+            }
+            assertThat(console.get(HTTP, one).statusCode()).isEqualTo(429);
+        } finally {
+            for (Socket tab : tabs) {
+                tab.close();
+            }
+        }
+
+        Deadline.await("the places are free", () -> console.get(HTTP, one).statusCode() == 200);
+    }
+
+    @Test
+    void aGroupIsResetAfterAPreview() throws Exception {
+        fill("read", 2, 100);
+        fill("unread", 1, 0);
+        client.admin()
+                .resetGroup(
+                        GroupReset.to(MARKUP, StartFrom.offset(40)).withTopic("read", List.of()))
+                .join();
+        page.navigate("/topic/groups?topic=unread");
+        expect(page.locator("#groups")).containsText("No group");
+        page.navigate("/topic/groups?topic=read");
+        expect(page.locator("#groups tbody tr"))
+                .containsText(Pattern.compile("empty\\s+0\\s+2\\s+20\\s"));
+        assertThat(taffrail.runHere("group", "list", "--topic", "read").out())
+                .containsPattern("empty +0 +2 +0 +20 ");
+        page.navigate("/groups?sort=lag");
+        click(AriaRole.LINK, MARKUP);
+        expect(page.locator("h1")).containsText(MARKUP);
+        page.waitForLoadState();
+
+        click(AriaRole.BUTTON, "Reset");
+        click(AriaRole.BUTTON, "Preview");
+        expect(inDialog("tbody tr").first()).containsText("repeats 40");
+        assertThat(client.admin().describeGroup(MARKUP).join().partitions())
+                .allMatch(each -> each.offset() == 40);
+        click(AriaRole.BUTTON, "Reset 2 partitions");
+
+        expect(page.locator("#figures")).containsText("Lag in records100");
+        assertThat(client.admin().describeGroup(MARKUP).join().partitions())
+                .allMatch(each -> each.offset() == 0);
+        try (GroupConsumer member = client.newGroupConsumer(MARKUP, List.of("read"))) {
+            Deadline.await(
+                    "the member reads", () -> !member.poll(Duration.ofMillis(100)).isEmpty());
+            expect(page.locator("#members")).containsText("read 0, 1");
+        }
+        expect(page.locator("main img, main b")).hasCount(0);
+    }
+
+    @Test
+    void anotherPageAndAReadOnlyConsoleChangeNothing() throws Exception {
+        assertThat(
+                        console.post(HTTP, "http://other.example", "/topics/create", "name=forged")
+                                .statusCode())
+                .isEqualTo(403);
+        assertThat(console.get(HTTP, "/topics/create?name=forged").statusCode()).isEqualTo(404);
+        assertThat(
+                        console.get(HTTP, "/topics")
+                                .headers()
+                                .firstValue("Content-Security-Policy")
+                                .orElseThrow())
+                .contains("default-src 'none'", "frame-ancestors 'none'")
+                .doesNotContain("unsafe");
+        try (ConsoleProcess readOnly = ConsoleProcess.start(taffrail, "--read-only")) {
+            assertThat(readOnly.post(HTTP, readOnly.url(), "/topics/create", "name=forged").body())
+                    .contains("read-only");
+            assertThat(readOnly.get(HTTP, "/topics").body())
+                    .contains("Search topics")
+                    .doesNotContain("Create topic");
+        }
+
+        assertThat(client.admin().listTopics("forged", false).join()).isEmpty();
+    }
+
+    @Test
+    void wrongAddressesSayWhatIsWrong() throws Exception {
+        fill("asked", 1, 1);
+        for (String wrong :
+                List.of(
+                        "/topic?topic=absent 404",
+                        "/topic 400",
+                        "/topic?topic=%FF 400",
+                        "/group?group=absent 404",
+                        "/broker?id=9 404",
+                        "/broker?id=99999999999 400",
+                        "/topics?sort=x 400",
+                        "/records?topic=asked&from=time&time=noon 400",
+                        "/record?topic=asked&partition=1&offset=0 404",
+                        "/record?topic=asked&partition=0&offset=1 404",
+                        "/records/download?topic=absent 404")) {
+            String path = wrong.substring(0, wrong.indexOf(' '));
+            assertThat(path + " " + console.get(HTTP, path).statusCode()).isEqualTo(wrong);
+        }
+    }
+}
