@@ -239,7 +239,8 @@ class ClusterQueriesTest {
                 DescribeBrokerRequest.newBuilder().setBrokerId(1).setIncludeSettings(true).build();
         DescribeClusterRequest verdict =
                 DescribeClusterRequest.newBuilder().setIncludeVerdict(true).build();
-        api.controller.willFail(Status.UNAVAILABLE.asRuntimeException());
+        api.controller.onDescribeQuorum(
+                () -> CompletableFuture.failedFuture(Status.UNAVAILABLE.asRuntimeException()));
 
         assertThat(describe(1).getSettingsList()).isEmpty();
         assertThat(admin.describeBroker(settings).getBroker().getSettings(0).getSource())
