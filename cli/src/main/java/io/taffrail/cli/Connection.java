@@ -23,7 +23,7 @@ public final class Connection {
 
     /** Creates a client that is not connected yet. The caller closes it. */
     public TaffrailClient open() {
-        return openTo(bootstrap(), options.credentials());
+        return TaffrailClient.connect(settings());
     }
 
     /**

@@ -13,14 +13,19 @@ import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.model.LogError;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -38,6 +43,8 @@ import picocli.CommandLine.Spec;
                     + " cluster has too, such as of a topic with one replica, are only warnings."
         })
 final class CheckCommand implements Callable<Integer> {
+    private static final Duration QUORUM_AT_MOST = Duration.ofSeconds(5);
+
     private final Streams streams;
     private final Connection connection;
 
@@ -83,12 +90,7 @@ final class CheckCommand implements Callable<Integer> {
                     Risks.ofRemoval(cluster, keptNodes)
                             .and(Risks.ofLostVotes(cluster, keptControllers));
             if (restart) {
-                risks =
-                        risks.and(
-                                Risks.ofRestart(
-                                        cluster,
-                                        HealthCommand.quorum(cluster, admin),
-                                        topics(admin)));
+                risks = risks.and(Risks.ofRestart(cluster, quorum(cluster, admin), topics(admin)));
             }
         }
         try {
@@ -147,5 +149,28 @@ final class CheckCommand implements Callable<Integer> {
             throws IOException {
         json.writeFieldName(name);
         json.writeArray(texts.toArray(String[]::new), 0, texts.size());
+    }
+
+    /** Returns the controllers' state, or empty if no controller is active. */
+    private static Optional<QuorumDescription> quorum(ClusterDescription cluster, Admin admin) {
+        return cluster.activeControllerId().isPresent()
+                ? quorum(admin.describeQuorum(), QUORUM_AT_MOST)
+                : Optional.empty();
+    }
+
+    /**
+     * Returns the controllers' state, or empty if no active controller answers in time. The client
+     * would retry for much longer, for example while the controllers' disks hang.
+     */
+    static Optional<QuorumDescription> quorum(
+            CompletableFuture<QuorumDescription> answer, Duration atMost) {
+        try {
+            return TaffrailClient.await(
+                    answer.thenApply(Optional::of)
+                            .completeOnTimeout(
+                                    Optional.empty(), atMost.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (TaffrailException e) {
+            return Optional.empty();
+        }
     }
 }

@@ -9,13 +9,11 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ProtoJson;
-import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.client.admin.HealthVerdict;
-import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
@@ -23,9 +21,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -40,7 +36,6 @@ import picocli.CommandLine.Option;
             "The exit code is 1 if the cluster is not healthy or cannot be reached."
         })
 final class HealthCommand implements Callable<Integer> {
-    private static final Duration QUORUM_AT_MOST = Duration.ofSeconds(5);
     private static final Duration PAUSE = Duration.ofMillis(500);
 
     private record Finding(Reply<HealthVerdict> cluster, List<String> ailments) {}
@@ -112,29 +107,6 @@ final class HealthCommand implements Callable<Integer> {
                     "only %d of %d brokers have joined the cluster".formatted(joined, brokers));
         }
         return new Finding(cluster, ailments);
-    }
-
-    /** Returns the controllers' state, or empty if no controller is active. */
-    static Optional<QuorumDescription> quorum(ClusterDescription cluster, Admin admin) {
-        return cluster.activeControllerId().isPresent()
-                ? quorum(admin.describeQuorum(), QUORUM_AT_MOST)
-                : Optional.empty();
-    }
-
-    /**
-     * Returns the controllers' state, or empty if no active controller answers in time. The client
-     * would retry for much longer, for example while the controllers' disks hang.
-     */
-    static Optional<QuorumDescription> quorum(
-            CompletableFuture<QuorumDescription> answer, Duration atMost) {
-        try {
-            return TaffrailClient.await(
-                    answer.thenApply(Optional::of)
-                            .completeOnTimeout(
-                                    Optional.empty(), atMost.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (TaffrailException e) {
-            return Optional.empty();
-        }
     }
 
     private void writeText(ClusterDescription cluster, List<String> ailments) throws IOException {

@@ -8,10 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-class HealthCommandTest {
+class CheckCommandTest {
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void doesNotWaitForControllersThatHang() {
-        assertThat(HealthCommand.quorum(new CompletableFuture<>(), Duration.ofMillis(1))).isEmpty();
+        assertThat(CheckCommand.quorum(new CompletableFuture<>(), Duration.ofMillis(1))).isEmpty();
     }
 }
