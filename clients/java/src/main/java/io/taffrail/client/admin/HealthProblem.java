@@ -4,7 +4,7 @@ package io.taffrail.client.admin;
 /**
  * Problem of a cluster, as texts for people.
  *
- * @param summary what is wrong, such as "broker 2 is fenced"
+ * @param summary short description, such as "broker 2 is fenced"
  * @param advice its cause or effect, and what an operator can do
  */
 public record HealthProblem(String summary, String advice) {
