@@ -164,6 +164,23 @@ public enum LogError {
     /** The consumer group does not exist. */
     UNKNOWN_GROUP(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
 
+    // Errors of TransactionService
+
+    /**
+     * The transaction is not committed and never will be, and its writer is closed. Open a new
+     * writer, and read the input again from the group's positions.
+     */
+    TRANSACTION_ABORTED(ABORTED, NOT_WRITTEN, false, "cause"),
+
+    /** The transaction has more partitions, positions or bytes than allowed. Commit more often. */
+    TRANSACTION_TOO_LARGE(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false, "limit"),
+
+    /**
+     * The request is neither the writer's next transaction nor a repetition of its last one. Fix
+     * the client.
+     */
+    WRONG_TRANSACTION(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false, "expected"),
+
     // Errors of secured clusters
 
     /**

@@ -67,12 +67,15 @@ public final class BatchValidator {
         if (Compression.byId(batch.compressionId()).isEmpty()) {
             return unsupported("compression", "codec " + batch.compressionId() + " is unknown");
         }
-        if (batch.flags() != 0) {
+        int allowed = Markers.flagsOfBatches(batch.producerId());
+        if (batch.flags() != allowed) {
             return unsupported(
                     "flags",
                     "are "
                             + Integer.toHexString(batch.flags())
-                            + " (hexadecimal), but producers may not set any");
+                            + (allowed == 0
+                                    ? " (hexadecimal), but producers may not set any"
+                                    : " (hexadecimal), but must be 2 with the id of a writer"));
         }
         return Optional.empty();
     }
@@ -94,7 +97,7 @@ public final class BatchValidator {
     }
 
     private static Optional<LogFailure> checkProducer(ProducedBatch batch) {
-        if (batch.producerId() < 0) {
+        if (batch.producerId() < 0 && !WriterIds.isWriter(batch.producerId())) {
             return invalid("producer_id", "is " + batch.producerId() + ": allowed is 0 and above");
         }
         if (batch.producerEpoch() < 0) {

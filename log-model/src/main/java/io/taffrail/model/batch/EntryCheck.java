@@ -129,9 +129,7 @@ public enum EntryCheck {
         if (!hasBodyTags(b, at) || !hasMatchingLengths(b, at)) {
             return MALFORMED;
         }
-        // Flags 1 and 2 are defined, but this version does not support them. Only a later version
-        // sets them.
-        if (flags != 0 || compressionId > Compression.HIGHEST_ID) {
+        if (!hasKnownFlags(b, at) || compressionId > Compression.HIGHEST_ID) {
             return NEWER_FORMAT;
         }
         return compressionId != 0 && hasPlausibleCounts(b, at) ? VALID : MALFORMED;
@@ -184,6 +182,16 @@ public enum EntryCheck {
         return RecordBatchLayout.recordsLengthIsCanonical(b, at)
                 && RecordBatchLayout.recordsBytes(b, at)
                         == RecordBatchLayout.entryBytes(b, at) - RecordBatchLayout.HEADER_BYTES;
+    }
+
+    private static boolean hasKnownFlags(ByteBuffer b, int at) {
+        int flags = RecordBatchLayout.flags(b, at);
+        if (flags == 0) {
+            return true;
+        }
+        return WriterIds.isWriter(RecordBatchLayout.producerId(b, at))
+                && (flags == RecordBatchLayout.FLAG_TRANSACTIONAL
+                        || (flags == Markers.FLAGS && RecordBatchLayout.recordCount(b, at) == 0));
     }
 
     private static boolean hasPlausibleCounts(ByteBuffer b, int at) {

@@ -160,6 +160,7 @@ public final class RecordBatchBuilder {
         }
         return ProducedBatch.builder()
                 .compression(compression)
+                .flags(Markers.flagsOfBatches(producerId))
                 .lastOffsetDelta(lastOffsetDelta)
                 .recordCount(recordCount)
                 .baseTimestampMs(baseTimestampMs)

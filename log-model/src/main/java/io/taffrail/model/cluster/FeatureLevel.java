@@ -40,6 +40,12 @@ public final class FeatureLevel {
     /** Level at which small appends become durable in the journal of the data directory (P25). */
     public static final int JOURNAL = 3;
 
+    /**
+     * Level from which logs may hold batches and markers of transactions, and {@code __groups}
+     * writers.
+     */
+    public static final int TRANSACTIONS = 3;
+
     /** Highest level that this software supports. */
     public static final int MAX = 3;
 

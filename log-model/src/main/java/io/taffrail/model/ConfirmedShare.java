@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model;
+
+/**
+ * Records of one transaction in one partition, as its leader has confirmed them (T3). Offset and
+ * epoch identify the last record, so a later leader can see whether it has the same ones (T7).
+ */
+public record ConfirmedShare(int recordCount, long lastOffset, int leaderEpoch) {
+    /** Share of a transaction that has committed nothing in the partition. */
+    public static final ConfirmedShare NONE = new ConfirmedShare(0, 0, 0);
+}
