@@ -7,6 +7,7 @@ import io.taffrail.logstore.segment.Segment.EntryHeader;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.EntryCheck;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -70,6 +71,10 @@ final class FollowerAppend {
 
     private int lastEpoch() {
         return epochStarts.get(epochStarts.size() - 1).leaderEpoch();
+    }
+
+    boolean hasOnlyMarkers() {
+        return headers.stream().allMatch(header -> Markers.isMarker(header.buffer(), header.at()));
     }
 
     boolean isEmpty() {

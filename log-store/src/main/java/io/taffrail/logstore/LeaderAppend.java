@@ -18,6 +18,7 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.BatchValidator;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -45,6 +46,7 @@ final class LeaderAppend {
     private final List<Retry> unchecked = new ArrayList<>();
     private Set<Integer> trueRetries = Set.of(); // indexes in valid
     private Optional<Rejected> invalid = Optional.empty();
+    private boolean isMarker;
     private int beforeFirstAppended;
     private long bytes;
     private long endOffset;
@@ -65,16 +67,34 @@ final class LeaderAppend {
                 invalid = Optional.of(invalid(failure.get()));
                 return;
             }
-            ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-            batch.writeHeader(header);
-            valid.add(batch);
-            prepared.add(header.flip());
+            add(batch);
         }
+    }
+
+    /** Makes this the append of one marker, which needs no checks (T7). */
+    void mark(ProducedBatch marker) {
+        isMarker = true;
+        add(marker);
+    }
+
+    boolean isMarker() {
+        return isMarker;
+    }
+
+    private void add(ProducedBatch batch) {
+        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        batch.writeHeader(header);
+        valid.add(batch);
+        prepared.add(header.flip());
     }
 
     /** Assigns offsets to the batches, up to the first one that is rejected. */
     void place(long logEndOffset, ProducerStates producers, OptionalLong expectedBaseOffset) {
         endOffset = logEndOffset;
+        if (isMarker) {
+            stamp(valid.get(0), prepared.get(0));
+            return;
+        }
         OptionalLong expected = expectedBaseOffset;
         // A request may hold several batches of one producer. Check each one against those before
         // it.
@@ -104,8 +124,10 @@ final class LeaderAppend {
                 results.add(mismatch(expected.getAsLong()));
                 return;
             }
-            if (check instanceof SequenceCheck.First && !producers.reserve(appendTimeMs)) {
-                results.add(tooManyProducers());
+            Optional<Rejected> refusal =
+                    admit(batch, check instanceof SequenceCheck.First, producers);
+            if (refusal.isPresent()) {
+                results.add(refusal.get());
                 return;
             }
             expected = OptionalLong.empty();
@@ -115,6 +137,21 @@ final class LeaderAppend {
             }
         }
         invalid.ifPresent(results::add);
+    }
+
+    /** Checks the limits of transactions, and reserves room for a new producer. */
+    private Optional<Rejected> admit(
+            ProducedBatch batch, boolean isFirst, ProducerStates producers) {
+        Optional<LogFailure> refusal =
+                WriterIds.isWriter(batch.producerId())
+                        ? TransactionCheck.refusal(batch, isFirst, producers, partition)
+                        : Optional.empty();
+        if (refusal.isPresent()) {
+            return refusal.map(Rejected::new);
+        }
+        return isFirst && !producers.reserve(appendTimeMs)
+                ? Optional.of(tooManyProducers())
+                : Optional.empty();
     }
 
     boolean hasUncheckedRetries() {

@@ -12,20 +12,25 @@ import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.SegmentSummary;
+import io.taffrail.logstore.transaction.AbortedRanges;
+import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.batch.EntryCheck;
 import io.taffrail.model.batch.EntryRewriter;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Compaction of one log, which keeps the last record of each key (P22). A pass reads the closed
- * segments below the high watermark that no pass has read yet, and notes the latest offset of each
+ * segments below the stable offset that no pass has read yet, and notes the latest offset of each
  * key. Then it rewrites these and all earlier segments without the superseded records, and merges
  * small neighbours. The log takes appends and reads meanwhile. Only one pass may run on a log at a
  * time.
@@ -39,6 +44,9 @@ import java.util.OptionalLong;
  *       retries are recognised (P23). A later entry above the high watermark cannot replace it,
  *       because that entry may still be truncated.
  * </ul>
+ *
+ * <p>Aborted records are removed and supersede nothing. A marker stays while any entry of its
+ * transaction does. After that it is treated as a tombstone (T13).
  */
 public final class LogCompactor {
     private final PartitionLog log;
@@ -58,6 +66,11 @@ public final class LogCompactor {
     private static final class Pass {
         private final long nowMs;
         private final long tombstoneEndOffset;
+
+        /** Transactions of which an entry was kept, and whose markers have not come yet. */
+        private final Set<TransactionId> unmarked = new HashSet<>();
+
+        private AbortedRanges aborted;
         private OffsetMap latest;
         private ProducerStates producers; // as of the next entry
         private long mappedEndOffset;
@@ -100,17 +113,30 @@ public final class LogCompactor {
         Pass pass = new Pass(nowMs, tombstoneEndOffset);
         List<Segment> segments = log.compactableSegments();
         if (!segments.isEmpty()) {
+            pass.aborted = log.visibility(log.highWatermark()).aborted();
             noteLatestOffsets(segments, pass);
-            for (List<Segment> group : groups(segments, pass.mappedEndOffset)) {
-                rewrite(group, pass);
+            if (rewriteAll(groups(segments, pass.mappedEndOffset), pass)) {
+                log.compactedTo(pass.mappedEndOffset);
             }
-            log.compactedTo(pass.mappedEndOffset);
         }
         return new Result(
                 pass.bytesRead,
                 pass.bytesWritten,
                 pass.tombstonesDropped,
                 log.compactedEndOffset());
+    }
+
+    /**
+     * Rewrites the groups in order. Returns false if a segment has left the log meanwhile. The pass
+     * must end there, because the rest of that group may still need its markers and aborted ranges.
+     */
+    private boolean rewriteAll(List<List<Segment>> groups, Pass pass) throws IOException {
+        for (List<Segment> group : groups) {
+            if (!rewrite(group, pass)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private void noteLatestOffsets(List<Segment> segments, Pass pass) throws IOException {
@@ -154,7 +180,8 @@ public final class LogCompactor {
                 (entry, at, last) -> {
                     pass.bytesRead += RecordBatchLayout.entryBytes(entry, at);
                     RecordCursor records = new RecordCursor(log.plainRecords(entry, at));
-                    while (records.next()) {
+                    boolean aborted = pass.aborted.contains(entry, at);
+                    while (!aborted && records.next()) {
                         long offset =
                                 RecordBatchLayout.baseOffset(entry, at) + records.offsetDelta();
                         if (offset >= from
@@ -198,7 +225,7 @@ public final class LogCompactor {
         return groups;
     }
 
-    private void rewrite(List<Segment> group, Pass pass) throws IOException {
+    private boolean rewrite(List<Segment> group, Pass pass) throws IOException {
         long base = group.get(0).baseOffset();
         long before = group.stream().mapToLong(segment -> segment.summary().logBytes()).sum();
         SegmentSummary[] summary = {SegmentSummary.empty(base)};
@@ -235,12 +262,12 @@ public final class LogCompactor {
                         && pass.recordsDropped == droppedBefore;
         if (!whole || unchanged) {
             swap.abandon();
-            return;
+            return whole;
         }
         if (pass.highestTombstoneDropped >= 0) {
             log.raiseTombstoneHorizon(pass.highestTombstoneDropped + 1);
         }
-        log.replace(group, swap);
+        return log.replace(group, swap);
     }
 
     private SegmentSummary write(LogFile file, ByteBuffer entry, SegmentSummary before)
@@ -257,19 +284,51 @@ public final class LogCompactor {
     }
 
     private Optional<ByteBuffer> rewrite(ByteBuffer entry, int at, boolean husk, Pass pass) {
+        if (Markers.isMarker(entry, at)) {
+            return keepMarker(entry, at, husk, pass)
+                    ? Optional.of(entry.slice(at, RecordBatchLayout.entryBytes(entry, at)))
+                    : Optional.empty();
+        }
+        Optional<ByteBuffer> kept = rewriteBatch(entry, at, husk, pass);
+        if (kept.isPresent() && Markers.isOfTransaction(entry, at)) {
+            pass.unmarked.add(TransactionId.of(entry, at));
+        }
+        return kept;
+    }
+
+    private boolean keepMarker(ByteBuffer entry, int at, boolean husk, Pass pass) {
+        boolean isNeeded = pass.unmarked.remove(TransactionId.of(entry, at));
+        long offset = RecordBatchLayout.baseOffset(entry, at);
+        if (isNeeded
+                || husk
+                || isUnseen(entry, at, pass)
+                || !isOld(entry, at, pass)
+                || offset >= pass.tombstoneEndOffset) {
+            return true;
+        }
+        pass.highestTombstoneDropped = Math.max(pass.highestTombstoneDropped, offset);
+        return false;
+    }
+
+    private boolean isOld(ByteBuffer entry, int at, Pass pass) {
+        return pass.nowMs - RecordBatchLayout.appendTimeMs(entry, at)
+                > log.config().deleteRetention().toMillis();
+    }
+
+    private Optional<ByteBuffer> rewriteBatch(ByteBuffer entry, int at, boolean husk, Pass pass) {
         long producerId = RecordBatchLayout.producerId(entry, at);
         boolean lastOfProducer =
                 producerId != 0
                         && pass.producers
                                 .lastOffset(producerId)
                                 .equals(OptionalLong.of(RecordBatchLayout.lastOffset(entry, at)));
-        long appendTimeMs = RecordBatchLayout.appendTimeMs(entry, at);
-        boolean tombstonesOld =
-                pass.nowMs - appendTimeMs > log.config().deleteRetention().toMillis();
+        boolean tombstonesOld = isOld(entry, at, pass);
+        boolean aborted = pass.aborted.contains(entry, at);
         return rewriter.rewrite(
                 entry,
                 at,
-                (record, offset) -> keep(record, offset, tombstonesOld, pass),
+                (record, offset) ->
+                        aborted ? drop(pass) : keep(record, offset, tombstonesOld, pass),
                 husk || lastOfProducer || isUnseen(entry, at, pass));
     }
 
@@ -277,13 +336,17 @@ public final class LogCompactor {
         return RecordBatchLayout.baseOffset(entry, at) >= pass.mappedEndOffset;
     }
 
+    private static boolean drop(Pass pass) {
+        pass.recordsDropped++;
+        return false;
+    }
+
     private boolean keep(RecordCursor record, long offset, boolean tombstonesOld, Pass pass) {
         if (!record.hasKey() || offset >= pass.mappedEndOffset) {
             return true;
         }
         if (offset < pass.latest.latestOffset(record.key())) {
-            pass.recordsDropped++;
-            return false;
+            return drop(pass);
         }
         if (record.hasValue() || !tombstonesOld || offset >= pass.tombstoneEndOffset) {
             return true;

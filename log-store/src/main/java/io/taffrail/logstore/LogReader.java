@@ -11,6 +11,7 @@ import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.TimestampType;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.batch.EntryCheck;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
@@ -230,11 +231,11 @@ final class LogReader {
                 : log.logStartOffset();
     }
 
-    Optional<TimedOffset> offsetOfTime(long timestampMs, long endOffset) throws IOException {
+    Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible) throws IOException {
         while (true) {
-            Search search = searchByTime(timestampMs, endOffset);
+            Search search = searchByTime(timestampMs, visible);
             if (search.complete) {
-                return search.found.filter(record -> record.offset() < endOffset);
+                return search.found.filter(record -> record.offset() < visible.endOffset());
             }
             log.awaitChange();
         }
@@ -246,16 +247,16 @@ final class LogReader {
      */
     private record Search(boolean complete, Optional<TimedOffset> found) {}
 
-    private Search searchByTime(long timestampMs, long endOffset) throws IOException {
+    private Search searchByTime(long timestampMs, Visibility visible) throws IOException {
         for (Segment segment : log.segments()) {
-            if (segment.baseOffset() >= endOffset) {
+            if (segment.baseOffset() >= visible.endOffset()) {
                 break;
             }
             if (!segment.acquire()) {
                 return new Search(false, Optional.empty());
             }
             try {
-                Optional<TimedOffset> found = offsetOfTime(segment, timestampMs, endOffset);
+                Optional<TimedOffset> found = offsetOfTime(segment, timestampMs, visible);
                 if (found.isPresent()) {
                     return new Search(true, found);
                 }
@@ -266,8 +267,8 @@ final class LogReader {
         return new Search(true, Optional.empty());
     }
 
-    private Optional<TimedOffset> offsetOfTime(Segment segment, long timestampMs, long endOffset)
-            throws IOException {
+    private Optional<TimedOffset> offsetOfTime(
+            Segment segment, long timestampMs, Visibility visible) throws IOException {
         OptionalLong position = segment.positionOfTime(timestampMs);
         if (position.isEmpty()) {
             return Optional.empty();
@@ -279,9 +280,13 @@ final class LogReader {
             if (check != EntryCheck.VALID) {
                 throw new DamagedEntryException(segment.path(), scanner.position(), -1, check);
             }
-            Optional<TimedOffset> found = offsetOfTime(scanner.buffer(), scanner.at(), timestampMs);
+            Optional<TimedOffset> found =
+                    visible.aborted().contains(scanner.buffer(), scanner.at())
+                            ? Optional.empty()
+                            : offsetOfTime(scanner.buffer(), scanner.at(), timestampMs);
             if (found.isPresent()
-                    || RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at()) >= endOffset) {
+                    || RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at())
+                            >= visible.endOffset()) {
                 return found;
             }
         }

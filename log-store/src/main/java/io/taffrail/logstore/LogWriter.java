@@ -7,9 +7,11 @@ import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.segment.Segment;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
+import io.taffrail.model.batch.Markers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -35,6 +37,9 @@ final class LogWriter {
     private final Optional<LogTail> tail;
     private final Consumer<ByteBuffer[]> onWritten;
     private volatile ProducerStates producers; // expiry does not take the log's lock
+
+    /** Log end before the write in progress, if that has entries of transactions. */
+    private volatile long unnotedOffset = Long.MAX_VALUE;
 
     /**
      * @param tail keeps recent appends in memory; only a leader's, because followers serve no reads
@@ -85,7 +90,9 @@ final class LogWriter {
             if (append.isEmpty() || append.hasUncheckedRetries()) {
                 return append.results();
             }
-            requireRoom(append.bytes());
+            if (!append.isMarker()) { // markers may use the reserve, because readers wait for them
+                requireRoom(append.bytes());
+            }
             beginEpoch(append.leaderEpoch(), segments.endOffset());
             rollIfDue(append.bytes(), append.endOffset());
             long formerEndOffset = segments.endOffset();
@@ -111,7 +118,9 @@ final class LogWriter {
             return new FollowerAppendResult.Appended(segments.endOffset());
         }
         try {
-            requireRoom(append.bytes());
+            if (!append.hasOnlyMarkers()) {
+                requireRoom(append.bytes());
+            }
             for (OffsetAndEpoch start : append.epochStarts()) {
                 beginEpoch(start.leaderEpoch(), start.offset());
             }
@@ -188,16 +197,37 @@ final class LogWriter {
         Segment active = segments.active();
         ByteBuffer[] consumed = new ByteBuffer[bytes.length];
         Arrays.setAll(consumed, index -> bytes[index].duplicate());
+        if (hasTransactions(headers)) {
+            unnotedOffset = active.endOffset();
+        }
         try {
             active.append(consumed, headers);
+            for (Segment.EntryHeader header : headers) {
+                producers.stored(header.buffer(), header.at());
+            }
         } catch (DiskFullException e) {
             active.discardUnfinishedWrite();
             throw e;
-        }
-        for (Segment.EntryHeader header : headers) {
-            producers.stored(header.buffer(), header.at());
+        } finally {
+            unnotedOffset = Long.MAX_VALUE;
         }
         onWritten.accept(bytes);
+    }
+
+    private static boolean hasTransactions(List<Segment.EntryHeader> headers) {
+        for (Segment.EntryHeader header : headers) {
+            if (Markers.isOfTransaction(header.buffer(), header.at())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns what readers of committed records may see. Needs no lock. */
+    Visibility visibility(long highWatermark) {
+        // The log end moves before the state does, and the high watermark can follow it at once.
+        long noted = Math.min(highWatermark, unnotedOffset);
+        return producers.transactions().visibility(noted);
     }
 
     private void rollIfDue(long bytes, long endOffset) throws IOException {

@@ -7,6 +7,7 @@ import io.taffrail.logstore.segment.DamagedEntryException;
 import io.taffrail.logstore.segment.EntryScanner;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.model.batch.EntryCheck;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
@@ -134,7 +135,8 @@ final class OriginalSearch {
     }
 
     private static boolean hasProducerOf(ProducedBatch retry, ByteBuffer entry, int at) {
-        return RecordBatchLayout.producerId(entry, at) == retry.producerId()
+        return !Markers.isMarker(entry, at)
+                && RecordBatchLayout.producerId(entry, at) == retry.producerId()
                 && RecordBatchLayout.producerEpoch(entry, at) == retry.producerEpoch();
     }
 }

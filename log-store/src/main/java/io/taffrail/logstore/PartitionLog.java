@@ -17,10 +17,15 @@ import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.logstore.segment.DamagedEntryException;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.logstore.transaction.TransactionId;
+import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.logstore.transaction.Visibility;
+import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.BatchValidator;
 import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
@@ -163,6 +168,7 @@ public final class PartitionLog implements AutoCloseable {
                         recovered.producers(),
                         tail,
                         this::copyToJournal);
+        recovered.producers().forgetAbortedBelow(claims.logStartOffset());
         this.slices = new Slices(environment.clock());
         this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
@@ -419,6 +425,59 @@ public final class PartitionLog implements AutoCloseable {
         writer.producers().expire(nowMs);
     }
 
+    // Transactions
+
+    /**
+     * Returns what readers of committed records may see while the high watermark is {@code
+     * highWatermark}. It ends at the stable offset (T10). Never waits for the disk.
+     */
+    public Visibility visibility(long highWatermark) {
+        return writer.visibility(highWatermark);
+    }
+
+    private long stableOffset() {
+        return visibility(highWatermark()).endOffset();
+    }
+
+    /** Returns the transactions that have batches here and no marker, the oldest first. */
+    public List<UndecidedShare> openTransactions() {
+        return writer.producers().transactions().open();
+    }
+
+    public boolean hasOpenTransactions() {
+        return writer.producers().transactions().openCount() > 0;
+    }
+
+    public Optional<UndecidedShare> openTransaction(TransactionId id) {
+        return writer.producers().transactions().find(id);
+    }
+
+    /**
+     * Appends the marker of a transaction, also if it is not open here (T7). The marker commits
+     * {@code share} and aborts the rest. It aborts everything if the open batches are not those of
+     * {@code share}, as after an unclean election.
+     */
+    public AppendResult appendMarker(TransactionId id, ConfirmedShare share, int leaderEpoch)
+            throws IOException {
+        LeaderAppend append =
+                new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
+        return changing(
+                () -> {
+                    boolean holds =
+                            openTransaction(id).map(open -> holds(open, share)).orElse(true);
+                    append.mark(
+                            Markers.of(
+                                    id.writerId(), id.number(), holds ? share.recordCount() : 0));
+                    return writer.append(append, OptionalLong.empty()).get(0);
+                });
+    }
+
+    private boolean holds(UndecidedShare open, ConfirmedShare share) {
+        return open.firstOffset() <= share.lastOffset()
+                && share.lastOffset() <= open.lastOffset()
+                && epochOf(share.lastOffset()).equals(OptionalInt.of(share.leaderEpoch()));
+    }
+
     // Durability
 
     /**
@@ -629,7 +688,13 @@ public final class PartitionLog implements AutoCloseable {
      * timestampMs}, or empty if there is none.
      */
     public Optional<TimedOffset> offsetOfTime(long timestampMs, long endOffset) throws IOException {
-        return reader.offsetOfTime(timestampMs, endOffset);
+        return offsetOfTime(timestampMs, Visibility.allBelow(endOffset));
+    }
+
+    /** Returns the first visible record with a timestamp of at least {@code timestampMs}. */
+    public Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible)
+            throws IOException {
+        return reader.offsetOfTime(timestampMs, visible);
     }
 
     /**
@@ -701,6 +766,7 @@ public final class PartitionLog implements AutoCloseable {
     public void advanceHighWatermark(long offset) {
         synchronized (shortening) {
             claims.raiseHighWatermark(Math.min(offset, logEndOffset()));
+            writer.producers().transactions().committed(highWatermark());
         }
     }
 
@@ -746,13 +812,14 @@ public final class PartitionLog implements AutoCloseable {
             writer.roll(); // keeps one segment, which is empty
         }
         claims.raiseLogStart(offset);
+        writer.producers().forgetAbortedBelow(offset);
         segments.deleteBelow(offset);
         epochs.truncateFromStart(segments.current().get(0).baseOffset());
     }
 
     /**
      * Applies {@code retention.ms} and {@code retention.bytes} at the leader (P16). Moves the log
-     * start past whole segments below the high watermark that are too old or exceed the size limit.
+     * start past whole segments below the stable offset that are too old or exceed the size limit.
      * Blocks, but not for a file descriptor: if none is left, a later call does the work.
      *
      * @param nowMs time from {@link RetentionClock}
@@ -760,7 +827,7 @@ public final class PartitionLog implements AutoCloseable {
     public void retain(long nowMs) throws IOException {
         long offset =
                 Retention.newLogStart(
-                        config, segments.current(), logStartOffset(), highWatermark(), nowMs);
+                        config, segments.current(), logStartOffset(), stableOffset(), nowMs);
         if (offset <= logStartOffset()) {
             return;
         }
@@ -886,7 +953,7 @@ public final class PartitionLog implements AutoCloseable {
             long offset = reader.firstReadableOffset();
             ProducerStates then = ProducerRecovery.asOf(offset, context, segments.current());
             return new RestartPoint(
-                    offset, ProducerSnapshot.encode(then, offset), tombstoneHorizon());
+                    offset, ProducerSnapshot.encodeForRestart(then, offset), tombstoneHorizon());
         } finally {
             guard.unlock();
         }
@@ -899,12 +966,12 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /**
-     * Returns the closed segments that lie wholly below the high watermark. Leaves out those that a
+     * Returns the closed segments that lie wholly below the stable offset. Leaves out those that a
      * replay of the journal would write to, because compaction moves their entries.
      */
     List<Segment> compactableSegments() {
         List<Segment> all = segments.current();
-        long endOffset = Math.min(highWatermark(), claims.replayStartOffset());
+        long endOffset = Math.min(stableOffset(), claims.replayStartOffset());
         return all.subList(0, all.size() - 1).stream()
                 .filter(segment -> segment.endOffset() <= endOffset)
                 .toList();
@@ -936,13 +1003,20 @@ public final class PartitionLog implements AutoCloseable {
         changingInUpkeep(() -> claims.raiseTombstoneHorizon(offset));
     }
 
-    /** Replaces segments with the one that compaction made of them. */
-    void replace(List<Segment> originals, CompactionSwap swap) throws IOException {
-        changingInUpkeep(() -> segments.replace(originals, swap));
+    /**
+     * Replaces segments with the one that compaction made of them. Returns false if one has left
+     * the log.
+     */
+    boolean replace(List<Segment> originals, CompactionSwap swap) throws IOException {
+        return guard.changingInUpkeep(() -> segments.replace(originals, swap)).isPresent();
     }
 
     void compactedTo(long endOffset) throws IOException {
-        changingInUpkeep(() -> claims.raiseCompactedEnd(endOffset));
+        changingInUpkeep(
+                () -> {
+                    claims.raiseCompactedEnd(endOffset);
+                    writer.producers().forgetAbortedBelow(endOffset);
+                });
     }
 
     // Closing

@@ -11,7 +11,7 @@ final class Retention {
     private Retention() {}
 
     /**
-     * Returns the log start after retention. Deletes whole segments below the high watermark, the
+     * Returns the log start after retention. Deletes whole segments below the stable offset, the
      * oldest first, as long as the segment's latest append is too old or the segments after it
      * still have {@code retention.bytes}.
      */
@@ -19,7 +19,7 @@ final class Retention {
             LogConfig config,
             List<Segment> segments,
             long logStartOffset,
-            long highWatermark,
+            long stableOffset,
             long nowMs) {
         if (!config.delete()) {
             return logStartOffset;
@@ -39,7 +39,7 @@ final class Retention {
                                             config.retentionAge(),
                                             segments.subList(i, segments.size()),
                                             nowMs));
-            if (!goes || segment.endOffset() > highWatermark) {
+            if (!goes || segment.endOffset() > stableOffset) {
                 break;
             }
             start = Math.max(start, segment.endOffset());

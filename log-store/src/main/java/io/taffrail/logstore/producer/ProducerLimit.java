@@ -36,10 +36,14 @@ public final class ProducerLimit {
      */
     private static final long SHARE_OF_FREE = 4;
 
+    /** Open and aborted transactions that a node remembers for each producer that it may have. */
+    private static final long TRANSACTIONS = 4;
+
     private final int max;
     private final Set<ProducerStates> logs = new LinkedHashSet<>();
     private final AtomicInteger producers = new AtomicInteger(); // including reservations
     private final AtomicLong earlierBatches = new AtomicLong();
+    private final AtomicLong transactions = new AtomicLong();
     private final AtomicLong evictions = new AtomicLong();
 
     public ProducerLimit(int max) {
@@ -150,5 +154,16 @@ public final class ProducerLimit {
         while (needed.getAsBoolean() && log.forgetOldestIfIdle(nowMs)) {
             evictions.incrementAndGet();
         }
+    }
+
+    void countTransactions(int more) {
+        transactions.addAndGet(more);
+    }
+
+    /**
+     * Returns whether a leader may open a transaction. Followers take theirs above the limit too.
+     */
+    boolean hasRoomForTransaction() {
+        return transactions.get() < TRANSACTIONS * max;
     }
 }

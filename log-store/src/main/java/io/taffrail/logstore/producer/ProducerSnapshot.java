@@ -6,6 +6,7 @@ import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
+import io.taffrail.logstore.transaction.TransactionSection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -20,14 +21,15 @@ import java.util.Map;
  * it.
  *
  * <pre>
- * 4  magic "TFPS"       4  version, 1       8  offset       4  number of blocks
+ * 4  magic "TFPS"       4  version: 2 if there are transactions, else 1       8  offset       4  number of blocks
  * for each producer, a block of checksums, which may be missing:
  *     8 producer id   4 always -1   8 zero   4 number of batches
  *     each: 4 crc32c   12 zero   8 base timestamp
  * and then a block of state:
  *     8 producer id   4 epoch   8 last append time   4 number of batches
  *     each: 4 first sequence   4 offset delta   8 base offset   8 append time
- * 4  CRC-32C of everything before
+ *    in version 2, a {@link TransactionSection}
+ *   4  CRC-32C of everything before
  * </pre>
  *
  * Numbers are little-endian. Both blocks have the same shape, so that the checksums need no feature
@@ -38,6 +40,7 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
 
     static final int MAGIC = 0x53504654;
     static final int VERSION = 1;
+    static final int VERSION_WITH_TRANSACTIONS = 2;
     static final int FIXED_BYTES = 20;
     static final int PRODUCER_BYTES = 24;
     static final int BATCH_BYTES = 24;
@@ -90,19 +93,31 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
         var unused = read(1);
     }
 
-    /**
-     * Returns the bytes of a snapshot. A leader also sends them to a replica that starts without
-     * entries (P23).
-     */
+    /** Returns the bytes of a snapshot. */
     public static ByteBuffer encode(ProducerStates states, long offset) {
+        return encode(states, TransactionSection.encode(states.transactions()), offset);
+    }
+
+    /**
+     * Returns the bytes of a snapshot without transactions, for a replica that starts without
+     * entries (P23). All transactions below the log start are decided, and compaction may have
+     * removed the marker of one that was open there.
+     */
+    public static ByteBuffer encodeForRestart(ProducerStates states, long offset) {
+        return encode(states, ByteBuffer.allocate(0), offset);
+    }
+
+    private static ByteBuffer encode(ProducerStates states, ByteBuffer transactions, long offset) {
         Map<Long, ProducerState> byId = states.byId();
-        int size = FIXED_BYTES + Integer.BYTES;
+        int version = transactions.hasRemaining() ? VERSION_WITH_TRANSACTIONS : VERSION;
+        int size = FIXED_BYTES + transactions.remaining() + Integer.BYTES;
         for (ProducerState state : byId.values()) {
             size += 2 * (PRODUCER_BYTES + state.batches().size() * BATCH_BYTES);
         }
         ByteBuffer bytes = ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
-        bytes.putInt(MAGIC).putInt(VERSION).putLong(offset).putInt(2 * byId.size());
+        bytes.putInt(MAGIC).putInt(version).putLong(offset).putInt(2 * byId.size());
         byId.forEach((id, state) -> encode(bytes, id, state));
+        bytes.put(transactions);
         return bytes.putInt(Checksum.of(bytes.duplicate().flip())).flip();
     }
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.producer;
 
+import io.taffrail.logstore.transaction.TransactionStates;
 import io.taffrail.model.LogError;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -26,7 +28,9 @@ public final class ProducerStates {
 
     private final ProducerStates beneath; // null except in an overlay
     private Map<Long, ProducerState> byId = new LinkedHashMap<>(); // by last offset
+    private final TransactionStates transactions = new TransactionStates();
     private ProducerLimit limit;
+    private int countedTransactions; // in the limit
     private int peakSize;
     private int reserved;
 
@@ -119,6 +123,13 @@ public final class ProducerStates {
         if (producerId == 0) {
             return;
         }
+        if (Markers.isOfTransaction(entry, at)) {
+            transactions.stored(entry, at);
+            countTransactions(transactions.size());
+            if (Markers.isMarker(entry, at)) {
+                return; // it changes no sequence or epoch (T7)
+            }
+        }
         int epoch = RecordBatchLayout.producerEpoch(entry, at);
         SequencedBatch batch = SequencedBatch.of(entry, at);
         ProducerState known = find(producerId);
@@ -158,12 +169,40 @@ public final class ProducerStates {
         return state == null ? OptionalLong.empty() : OptionalLong.of(state.last().lastOffset());
     }
 
+    // Transactions
+
+    public TransactionStates transactions() {
+        return transactions;
+    }
+
+    /** Returns whether this log and its node may remember another transaction. */
+    public synchronized boolean hasRoomForTransaction() {
+        return countedTransactions < limit.maxOfOneLog() && limit.hasRoomForTransaction();
+    }
+
+    /**
+     * Forgets aborted transactions that end below {@code offset}, where no aborted record is left.
+     */
+    public void forgetAbortedBelow(long offset) {
+        transactions.forgetAbortedBelow(offset);
+        countTransactions(transactions.size());
+    }
+
+    private synchronized void countTransactions(int count) {
+        if (count != countedTransactions) {
+            limit.countTransactions(count - countedTransactions);
+            countedTransactions = count;
+        }
+    }
+
     // The limit
 
     /** Moves these producers under the limit of the node, which may forget some in any log. */
     public void countIn(ProducerLimit shared, long nowMs) {
         synchronized (this) {
             limit = shared;
+            countedTransactions = 0;
+            countTransactions(transactions.size());
             limit.count(
                     byId.size(),
                     byId.values().stream().mapToInt(ProducerState::earlierBatches).sum());
@@ -177,6 +216,7 @@ public final class ProducerStates {
     public void discard() {
         limit.remove(this);
         forgetOldest(Integer.MAX_VALUE);
+        countTransactions(0);
     }
 
     /** Reserves room for a new producer until {@link #stored}. Returns false if there is none. */

@@ -4,6 +4,7 @@ package io.taffrail.logstore.producer;
 import static io.taffrail.logstore.producer.ProducerSnapshot.BATCH_BYTES;
 import static io.taffrail.logstore.producer.ProducerSnapshot.PRODUCER_BYTES;
 
+import io.taffrail.logstore.transaction.TransactionSection;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -54,9 +55,12 @@ final class SnapshotReader {
      */
     ProducerStates read(long offset) throws IOException {
         ByteBuffer head = next(ProducerSnapshot.FIXED_BYTES);
+        int magic = head.getInt();
+        int version = head.getInt();
+        boolean hasTransactions = version == ProducerSnapshot.VERSION_WITH_TRANSACTIONS;
         require(
-                head.getInt() == ProducerSnapshot.MAGIC
-                        && head.getInt() == ProducerSnapshot.VERSION,
+                magic == ProducerSnapshot.MAGIC
+                        && (version == ProducerSnapshot.VERSION || hasTransactions),
                 "its magic or version");
         require(head.getLong() == offset, "its offset");
         for (int blocks = head.getInt(); blocks > 0; blocks--) {
@@ -70,11 +74,14 @@ final class SnapshotReader {
             }
             keep(block.getLong(), decode(block, checksums));
         }
+        ProducerStates states = new ProducerStates(limit.max());
+        if (hasTransactions) {
+            TransactionSection.read(this::next, states.transactions());
+        }
         int computed = (int) crc.getValue();
         require(next(Integer.BYTES).getInt() == computed, "its checksum");
         require(position == size, "its length");
 
-        ProducerStates states = new ProducerStates(limit.max());
         while (!kept.isEmpty()) {
             Producer oldest = kept.remove();
             states.put(oldest.id, oldest.state);

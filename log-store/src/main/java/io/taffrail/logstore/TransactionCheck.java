@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import io.taffrail.logstore.producer.ProducerStates;
+import io.taffrail.logstore.transaction.TransactionId;
+import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.TopicPartition;
+import io.taffrail.model.TransactionLimits;
+import io.taffrail.model.batch.ProducedBatch;
+import java.util.Optional;
+
+/** Checks of a transaction's batch, before a leader appends it. They need the log's lock. */
+final class TransactionCheck {
+    /**
+     * Maximum number of open transactions in a log. Its leader asks the coordinators about each.
+     */
+    static final int MAX_OPEN = 10_000;
+
+    private TransactionCheck() {}
+
+    /**
+     * Returns why a batch with the expected sequence must not be appended.
+     *
+     * @param isForgotten whether the log knows no earlier batch of the producer
+     */
+    static Optional<LogFailure> refusal(
+            ProducedBatch batch,
+            boolean isForgotten,
+            ProducerStates producers,
+            TopicPartition partition) {
+        Optional<UndecidedShare> open =
+                producers
+                        .transactions()
+                        .find(new TransactionId(batch.producerId(), batch.producerEpoch()));
+        if (open.isEmpty()) {
+            return refusalOfNew(producers, partition);
+        }
+        if (isForgotten) {
+            // This may be a retry, whose records the marker would commit twice.
+            return Optional.of(
+                    LogFailure.of(
+                            LogError.UNKNOWN_PRODUCER,
+                            partition
+                                    + " has forgotten the sequences of this open transaction; close its writer"));
+        }
+        if (open.get().bytes() + batch.entryBytes() > TransactionLimits.MAX_BYTES) {
+            return Optional.of(TransactionLimits.exceeded(TransactionLimits.MAX_BYTES, "bytes"));
+        }
+        return open.get().records() + batch.recordCount() > TransactionLimits.MAX_RECORDS
+                ? Optional.of(
+                        TransactionLimits.exceeded(
+                                TransactionLimits.MAX_RECORDS, "records in a partition"))
+                : Optional.empty();
+    }
+
+    private static Optional<LogFailure> refusalOfNew(
+            ProducerStates producers, TopicPartition partition) {
+        if (producers.transactions().openCount() >= MAX_OPEN) {
+            return Optional.of(
+                    LogFailure.of(
+                            LogError.OVERLOADED,
+                            partition
+                                    + " has "
+                                    + MAX_OPEN
+                                    + " open transactions. Use fewer writers"));
+        }
+        return producers.hasRoomForTransaction()
+                ? Optional.empty()
+                : Optional.of(
+                        LogFailure.of(
+                                LogError.OVERLOADED,
+                                partition
+                                        + " has no room for another transaction until retention or compaction removes aborted ones."
+                                        + " Trim the topic, or raise the broker's produce.max.producers"));
+    }
+}

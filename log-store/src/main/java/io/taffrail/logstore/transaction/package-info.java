@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Open and aborted transactions of one log. They follow from its entries alone, so all replicas
+ * agree (T12). They are stored and recovered with the state of the producers.
+ */
+package io.taffrail.logstore.transaction;
