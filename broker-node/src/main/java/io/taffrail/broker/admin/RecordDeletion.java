@@ -16,11 +16,13 @@ import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.broker.replication.Partitions;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -167,24 +169,25 @@ final class RecordDeletion {
     /** Returns the result that the leader would give now, for {@code validate_only}. */
     private static DeleteOutcome validated(PartitionLeader leader, OptionalLong before) {
         long logStart = leader.logStartOffset();
-        OptionalLong highWatermark = leader.highWatermark();
-        if (highWatermark.isEmpty()) {
+        Optional<Visibility> visible = leader.visibility();
+        if (visible.isEmpty()) {
             return new DeleteOutcome.Refused(
                     LogFailure.of(
                             LogError.LEADER_UNKNOWN,
                             "the new leader does not know the high watermark yet"));
         }
-        long end = before.orElse(highWatermark.getAsLong());
-        if (end > highWatermark.getAsLong()) {
+        long stableOffset = visible.get().endOffset();
+        long end = before.orElse(stableOffset);
+        if (end > stableOffset) {
             return new DeleteOutcome.Refused(
                     LogFailure.of(
                                     LogError.OFFSET_OUT_OF_RANGE,
                                     "before_offset "
                                             + end
                                             + " is above the high watermark "
-                                            + highWatermark.getAsLong())
+                                            + stableOffset)
                             .with("log_start_offset", logStart)
-                            .with("high_watermark", highWatermark.getAsLong()));
+                            .with("high_watermark", stableOffset));
         }
         return new DeleteOutcome.Deleted(Math.max(logStart, end));
     }

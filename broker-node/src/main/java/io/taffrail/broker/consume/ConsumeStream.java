@@ -226,6 +226,11 @@ final class ConsumeStream
     }
 
     @Override
+    public void gapUntil(GrantedPosition to) {
+        source.gapUntil(to);
+    }
+
+    @Override
     public void end(Status why) {
         stream.end(why);
     }

@@ -10,6 +10,7 @@ import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.broker.fetch.FetchSlots;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.StreamResponse;
@@ -47,6 +48,9 @@ final class Deliveries implements FetchSlots.Receiver {
         /** Returns whether the member may get the records before a position, and notes it. */
         boolean deliver(GrantedPosition next);
 
+        /** Called when the log has no record between the delivered ones and a position. */
+        void gapUntil(GrantedPosition to);
+
         /**
          * Ends the client's stream: with OK if all partitions are read, or because one cannot be.
          */
@@ -57,12 +61,14 @@ final class Deliveries implements FetchSlots.Receiver {
     private static final class Reading {
         final OptionalLong end;
         GrantedPosition next;
+        long sentOffset; // end of the records that the client has got; a gap may follow
         int slot;
         long creditRecords; // of the slot, if the stream is paced
         boolean paused;
 
         Reading(GrantedPosition next, OptionalLong end) {
             this.next = next;
+            this.sentOffset = next.position().offset();
             this.end = end;
         }
     }
@@ -206,6 +212,7 @@ final class Deliveries implements FetchSlots.Receiver {
                     window.forget(to.partition());
                     complete.remove(to.partition());
                     reading.next = reading.next.at(to.position());
+                    reading.sentOffset = to.position().offset();
                     stream.later(() -> reopen(reading));
                 });
         return found.isPresent();
@@ -253,11 +260,16 @@ final class Deliveries implements FetchSlots.Receiver {
     public void onResponse(StreamResponse response) {
         FetchResponse found = (FetchResponse) response.header();
         Reading reading = bySlot.get(found.getSlot());
-        if (reading == null || found.getCostRecords() == 0) {
-            response.close(); // the partition was lost, or is only said to be quiet
+        if (reading == null) {
+            response.close(); // the partition was lost
             return;
         }
         GrantedPosition next = reading.next.at(GroupPositionTranslator.toModel(found.getNext()));
+        if (found.getCostRecords() == 0) {
+            response.close();
+            passGap(reading, next);
+            return;
+        }
         renewCredit(reading, found.getCostRecords());
         if (terms.decoded() && found.getCostRecords() > window.maxResponseRecords()) {
             FetchResponse whole = (FetchResponse) response.toMessage();
@@ -272,15 +284,17 @@ final class Deliveries implements FetchSlots.Receiver {
             sendRest();
             return;
         }
+        GroupPosition position = continuing(reading, next, found.getRecordsList());
         if (!advance(reading, next)) {
             response.close();
             return;
         }
+        reading.sentOffset = next.position().offset();
         window.delivered(
                 next, found.getCostBytes(), found.getCostRecords(), environment.clock().nanoTime());
         slots.send(
                 response.withHeader(
-                        delivered(next, found.getHighWatermark())
+                        delivered(position, found.getHighWatermark())
                                 .addAllRecords(found.getRecordsList())
                                 .addAllBatches(found.getBatchesList())
                                 .build()));
@@ -301,10 +315,35 @@ final class Deliveries implements FetchSlots.Receiver {
         return false;
     }
 
-    private static ConsumeResponse.Builder delivered(GrantedPosition next, long highWatermark) {
-        return ConsumeResponse.newBuilder()
-                .setNext(GroupPositionTranslator.toProto(next))
-                .setHighWatermark(highWatermark);
+    /**
+     * Moves past markers and aborted records. The client gets no response for them. They are
+     * committed for it, so the group's lag reaches 0 (T11).
+     */
+    private void passGap(Reading reading, GrantedPosition to) {
+        boolean hasRest = rest.filter(records -> records.reading() == reading).isPresent();
+        if (!hasRest && to.position().offset() > reading.next.position().offset()) {
+            reading.next = to;
+            gate.gapUntil(to);
+        }
+    }
+
+    /**
+     * Returns the next position for the client, with the offsets at which the group may be before
+     * it (T6).
+     */
+    private static GroupPosition continuing(
+            Reading reading, GrantedPosition next, List<ConsumedRecord> records) {
+        // After an unclean election, this can be the lower one.
+        long readOffset =
+                records.isEmpty() ? reading.next.position().offset() : records.get(0).getOffset();
+        return GroupPositionTranslator.toProto(next).toBuilder()
+                .setFromOffset(Math.min(reading.sentOffset, readOffset))
+                .setGapEndOffset(Math.max(reading.sentOffset, readOffset))
+                .build();
+    }
+
+    private static ConsumeResponse.Builder delivered(GroupPosition next, long highWatermark) {
+        return ConsumeResponse.newBuilder().setNext(next).setHighWatermark(highWatermark);
     }
 
     /** Sends as many of the remaining records as the client may get. */
@@ -323,12 +362,14 @@ final class Deliveries implements FetchSlots.Receiver {
                                         from.next(),
                                         from.highWatermark(),
                                         from.records().subList(count, from.records().size())));
+        GroupPosition position = continuing(from.reading(), next, sent);
         if (!advance(from.reading(), next)) {
             return;
         }
+        from.reading().sentOffset = next.position().offset();
         long bytes = sent.stream().mapToLong(ConsumedRecord::getSerializedSize).sum();
         window.delivered(next, bytes, count, environment.clock().nanoTime());
-        send(delivered(next, from.highWatermark()).addAllRecords(sent).build());
+        send(delivered(position, from.highWatermark()).addAllRecords(sent).build());
     }
 
     private static LogPosition after(ConsumedRecord last) {
@@ -399,7 +440,10 @@ final class Deliveries implements FetchSlots.Receiver {
         if (!advance(reading, next)) {
             return;
         }
-        send(delivered(next, highWatermark).setExpectedOffset(expected).build());
+        send(
+                delivered(continuing(reading, next, List.of()), highWatermark)
+                        .setExpectedOffset(expected)
+                        .build());
         open(reading);
     }
 

@@ -264,6 +264,12 @@ final class GroupMember implements PartitionSource, GroupAccess.Listener {
     }
 
     @Override
+    public void gapUntil(GrantedPosition to) {
+        state.gapUntil(to);
+        commit();
+    }
+
+    @Override
     public void sought(List<GrantedPosition> positions) {
         positions.forEach(state::seek);
         commit();

@@ -54,6 +54,9 @@ sealed interface PartitionSource permits GroupMember, WholeTopic {
     /** Returns whether the client may get the records before a position, and notes it. */
     boolean deliver(GrantedPosition next);
 
+    /** Called when the log has no record between the delivered ones and a position. */
+    void gapUntil(GrantedPosition to);
+
     /** Called with positions up to which the client has processed all records. */
     void processed(List<GrantedPosition> positions);
 

@@ -163,6 +163,9 @@ final class WholeTopic implements PartitionSource {
     public void processed(List<GrantedPosition> positions) {}
 
     @Override
+    public void gapUntil(GrantedPosition to) {}
+
+    @Override
     public void sought(List<GrantedPosition> positions) {}
 
     @Override

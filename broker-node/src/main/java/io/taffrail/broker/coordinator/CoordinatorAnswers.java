@@ -73,6 +73,12 @@ final class CoordinatorAnswers {
             case DELETE ->
                     delete(coordinator, request.getDelete())
                             .thenApply(answer -> response.setDelete(answer).build());
+            case WRITER ->
+                    new WriterAnswers(coordinator, checks)
+                            .answer(
+                                    request.getWriter(),
+                                    GroupTranslator.unlessEmpty(request.getPrincipal()))
+                            .thenApply(answer -> response.setWriter(answer).build());
             case REQUEST_NOT_SET ->
                     fail(
                             LogFailure.invalidArgument(
@@ -99,7 +105,7 @@ final class CoordinatorAnswers {
                                 : topic.equals(only));
     }
 
-    private static <T> CompletableFuture<T> fail(LogFailure why) {
+    static <T> CompletableFuture<T> fail(LogFailure why) {
         return CompletableFuture.failedFuture(StatusTranslator.toException(why));
     }
 
@@ -142,7 +148,7 @@ final class CoordinatorAnswers {
         return response.build();
     }
 
-    private static CompletableFuture<Reply> orFail(Reply reply) {
+    static CompletableFuture<Reply> orFail(Reply reply) {
         return reply instanceof Reply.Refused refused
                 ? fail(refused.failure())
                 : CompletableFuture.completedFuture(reply);

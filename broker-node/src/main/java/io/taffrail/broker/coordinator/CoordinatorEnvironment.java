@@ -4,6 +4,7 @@ package io.taffrail.broker.coordinator;
 import io.taffrail.broker.group.CoordinatorRules;
 import io.taffrail.broker.group.GroupTimeouts;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.share.ShareLeaders;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -15,6 +16,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param readers threads that may wait for the disk
  * @param starts finds the offsets at which groups start
  * @param views finds what the logs hold around positions
+ * @param shares appends the markers of transactions
  * @param counts counts events for metrics
  */
 record CoordinatorEnvironment(
@@ -24,6 +26,7 @@ record CoordinatorEnvironment(
         ClusterView cluster,
         StartOffsets starts,
         LogViews views,
+        ShareLeaders shares,
         GroupCounts counts,
         GroupMemory memory,
         GroupTimeouts timeouts,

@@ -17,6 +17,7 @@ import io.taffrail.broker.group.Message;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.Reply;
 import io.taffrail.broker.group.StartQuery;
+import io.taffrail.broker.group.WriterShare;
 import io.taffrail.broker.replication.AppendTicket;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.logstore.AppendResult;
@@ -78,6 +79,7 @@ final class GroupCoordinator {
     private final Outbox outbox = new Outbox();
     private final Map<Long, MemberStream> streams = new HashMap<>();
     private final PositionReview review;
+    private final PendingMarkers markers;
     private Subscription progress = () -> {};
     private CoordinatorState state;
     private List<Task> deciding = List.of(); // neither waiting nor in the outbox
@@ -115,11 +117,13 @@ final class GroupCoordinator {
         this.environment = environment;
         this.time = environment.time().fork();
         this.review = new PositionReview(state, environment, this::add);
+        this.markers = new PendingMarkers(environment);
     }
 
     /** Begins to follow the high watermark. Called once, on the coordinators' thread. */
     void start() {
         environment.memory().add(state);
+        markOnceCommitted(PendingMarkers.of(state.table().writers()));
         progress = leader.subscribe(this::onProgressSoon);
         onProgress(); // the leadership may have ended before
     }
@@ -333,6 +337,8 @@ final class GroupCoordinator {
         }
         refused = false;
         outbox.expire(nowMs);
+        markers.tick(state.table().writers(), nowMs);
+        markers.takeConfirmed().ifPresent(this::add);
         if (!waiting.isEmpty() || !state.rosters().isEmpty() || nowMs >= state.cleanUpMs()) {
             waiting.removeIf(task -> task.event() instanceof Event.Tick);
             add(new Event.Tick());
@@ -340,6 +346,7 @@ final class GroupCoordinator {
     }
 
     private void turn() {
+        markers.takeConfirmed().ifPresent(this::add);
         turnQueued = false;
         decideAfter(() -> {});
     }
@@ -378,6 +385,14 @@ final class GroupCoordinator {
         List<ProducedBatch> batches = GroupLog.batches(decision.records(), now.wallMs());
         if (batches.size() > 1 && count > 1) {
             decide(count / 2);
+            return;
+        }
+        if (batches.size() > 1 && tasks.get(0).event() instanceof Event.Transact) { // T5
+            waiting.remove()
+                    .refuse(
+                            LogFailure.of(
+                                    LogError.OVERLOADED,
+                                    "the decision about the transaction does not fit into one batch"));
             return;
         }
         tasks.forEach(task -> waiting.remove());
@@ -438,6 +453,7 @@ final class GroupCoordinator {
 
     private void accept(List<Task> tasks, Decision decision, Moment now) {
         review.decided(state.table(), decision);
+        markOnceCommitted(PendingMarkers.addedBy(decision, state.table().writers()));
         environment.memory().replace(state, decision.next());
         if (decision.next().cleanUpMs() != state.cleanUpMs()) {
             warnIfGroupsWait(decision.next());
@@ -461,6 +477,12 @@ final class GroupCoordinator {
         deciding = List.of();
         decision.queries().forEach(this::findStarts);
         sendCommitted();
+    }
+
+    private void markOnceCommitted(List<WriterShare> shares) {
+        if (!shares.isEmpty()) {
+            outbox.add(endOffset, () -> markers.send(shares));
+        }
     }
 
     /** Counts the requests of members and the messages to them until the outbox has sent these. */

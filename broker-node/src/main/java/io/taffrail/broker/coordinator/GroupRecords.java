@@ -7,11 +7,15 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.taffrail.api.internal.v1.StoredClaim;
 import io.taffrail.api.internal.v1.StoredGroup;
+import io.taffrail.api.internal.v1.StoredWriter;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.GroupEntry;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.UnknownFields;
+import io.taffrail.broker.group.WriterEntry;
+import io.taffrail.broker.group.WriterTerms;
+import io.taffrail.broker.share.ShareTranslator;
 import io.taffrail.model.TopicId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -25,6 +29,7 @@ import java.util.OptionalLong;
  * <pre>
  *   'G' group id                                                          a group
  *   'P' topic id (16 bytes), partition (4 bytes, big-endian), group id    its claim to a partition
+ *   'W' producer id (8 bytes, big-endian)                           a writer
  * </pre>
  *
  * Values are protobuf messages. A rewritten value keeps the fields of newer versions.
@@ -32,6 +37,7 @@ import java.util.OptionalLong;
 final class GroupRecords {
     private static final byte GROUP = 'G';
     private static final byte PARTITION = 'P';
+    private static final byte WRITER = 'W';
 
     private GroupRecords() {}
 
@@ -49,6 +55,12 @@ final class GroupRecords {
     }
 
     static byte[] key(GroupRecord record) {
+        if (record instanceof GroupRecord.OfWriter writer) {
+            return ByteBuffer.allocate(1 + Long.BYTES)
+                    .put(WRITER)
+                    .putLong(writer.writerId())
+                    .array();
+        }
         byte[] groupId = record.groupId().getBytes(UTF_8);
         if (record instanceof GroupRecord.OfPartition claim) {
             ByteBuffer key =
@@ -62,12 +74,32 @@ final class GroupRecords {
 
     /** Returns the value, or null for a record that deletes its key. */
     static byte[] value(GroupRecord record) {
+        if (record instanceof GroupRecord.OfWriter writer) {
+            return writer.value().map(value -> stored(value).toByteArray()).orElse(null);
+        }
         return record instanceof GroupRecord.OfPartition claim
                 ? claim.value().map(value -> stored(value).toByteArray()).orElse(null)
                 : ((GroupRecord.OfGroup) record)
                         .value()
                         .map(value -> stored(value).toByteArray())
                         .orElse(null);
+    }
+
+    private static StoredWriter stored(WriterEntry writer) {
+        WriterTerms terms = writer.terms();
+        return StoredWriter.newBuilder()
+                .setGroupId(terms.groupId())
+                .setName(terms.name())
+                .setReplaces(terms.replaces())
+                .setMemberId(terms.memberId())
+                .setTimeoutMs(terms.timeoutMs())
+                .setCommittedCount(writer.committedCount())
+                .setDigest(writer.digest())
+                .setClosedCause(writer.closedCause().orElse(""))
+                .setUsedTimeMs(writer.usedTimeMs())
+                .addAllUnmarked(writer.unmarked().stream().map(ShareTranslator::toProto).toList())
+                .setUnknownFields(KeptFields.of(writer.unknown()))
+                .build();
     }
 
     private static StoredGroup stored(GroupEntry entry) {
@@ -117,6 +149,14 @@ final class GroupRecords {
                                     ? Optional.empty()
                                     : Optional.of(entry(StoredGroup.parseFrom(value.get())))));
         }
+        if (kind == WRITER && rest.remaining() == Long.BYTES) {
+            return Optional.of(
+                    new GroupRecord.OfWriter(
+                            rest.getLong(),
+                            value.isEmpty()
+                                    ? Optional.empty()
+                                    : Optional.of(writer(StoredWriter.parseFrom(value.get())))));
+        }
         if (kind == PARTITION && rest.remaining() > TopicId.BYTES + Integer.BYTES) {
             PartitionId partition = new PartitionId(TopicId.read(rest), rest.getInt());
             String groupId = UTF_8.decode(rest).toString();
@@ -156,6 +196,22 @@ final class GroupRecords {
                 stored.hasCommitTimeMs()
                         ? OptionalLong.of(stored.getCommitTimeMs())
                         : OptionalLong.empty(),
+                KeptFields.of(stored.getUnknownFields()));
+    }
+
+    private static WriterEntry writer(StoredWriter stored) {
+        return new WriterEntry(
+                new WriterTerms(
+                        stored.getGroupId(),
+                        stored.getName(),
+                        stored.getReplaces(),
+                        stored.getMemberId(),
+                        stored.getTimeoutMs()),
+                stored.getCommittedCount(),
+                stored.getDigest(),
+                GroupTranslator.unlessEmpty(stored.getClosedCause()),
+                stored.getUsedTimeMs(),
+                stored.getUnmarkedList().stream().map(ShareTranslator::toModel).toList(),
                 KeptFields.of(stored.getUnknownFields()));
     }
 }

@@ -10,6 +10,8 @@ import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.PreviousPositions;
 import io.taffrail.api.internal.v1.SetPositions;
+import io.taffrail.api.internal.v1.WriterRequest;
+import io.taffrail.api.internal.v1.WriterResponse;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.JoinRequest;
@@ -34,7 +36,7 @@ import java.util.function.Supplier;
  * Way from any broker to the coordinators of consumer groups. Creates their topic when a group
  * needs it. Thread-safe.
  */
-final class GroupRouter implements GroupAccess {
+final class GroupRouter implements GroupAccess, WriterAccess {
     private static final Duration AT_MOST = Duration.ofSeconds(15);
 
     private final GroupTopic topic;
@@ -244,6 +246,22 @@ final class GroupRouter implements GroupAccess {
                                                 .setPrincipal(principal.orElse(""))
                                                 .build()))
                 .thenApply(AskCoordinatorResponse::getCommit);
+    }
+
+    @Override
+    public CompletableFuture<WriterResponse> ask(
+            int partition, WriterRequest request, Optional<String> principal) {
+        if ((request.hasDescribe() || request.hasGroupsOf()) && !topic.exists()) {
+            return CompletableFuture.completedFuture(WriterResponse.getDefaultInstance());
+        }
+        AskCoordinatorRequest question =
+                AskCoordinatorRequest.newBuilder()
+                        .setWriter(request)
+                        .setPrincipal(principal.orElse(""))
+                        .build();
+        return topic.create()
+                .thenCompose(created -> ask(partition, question))
+                .thenApply(AskCoordinatorResponse::getWriter);
     }
 
     /**

@@ -9,6 +9,7 @@ import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.Membership;
+import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.group.Member;
 import io.taffrail.model.LogFailure;
@@ -28,6 +29,8 @@ public final class GroupRules {
     private static final int MAX_METADATA_BYTES = 4_096;
     private static final int MAX_POSITIONS = 10_000;
     private static final int MAX_REJOIN_TIMEOUT_MS = 1_800_000;
+
+    private static final int MAX_TRANSACTION_TIMEOUT_MS = 900_000;
 
     private GroupRules() {}
 
@@ -92,7 +95,7 @@ public final class GroupRules {
         }
     }
 
-    static void checkGroupId(String groupId, String field) throws RefusedException {
+    public static void checkGroupId(String groupId, String field) throws RefusedException {
         require(!groupId.isEmpty(), field, "must not be empty");
         checkLength(MAX_ID_BYTES, groupId, field);
     }
@@ -125,6 +128,24 @@ public final class GroupRules {
         for (int i = 0; i < count; i++) {
             checkCommitted(request.getPositions(i), i);
         }
+    }
+
+    /** Checks the positions of a transaction. */
+    public static void checkMoved(List<GroupPosition> positions) throws RefusedException {
+        for (int i = 0; i < positions.size(); i++) {
+            checkCommitted(positions.get(i), i);
+            if (!positions.get(i).hasFromOffset()) {
+                throw refused("positions", i, "from_offset", "is required in a transaction");
+            }
+        }
+    }
+
+    /** Checks the terms of a writer. */
+    public static void check(OpenWriterRequest request) throws RefusedException {
+        checkGroupId(request.getGroupId(), "group_id");
+        checkLength(MAX_ID_BYTES, request.getName(), "name");
+        checkMemberId(request.getMemberId(), "member_id");
+        checkWithin(MAX_TRANSACTION_TIMEOUT_MS, request.getTimeoutMs(), "timeout_ms");
     }
 
     private static void checkCommitted(GroupPosition position, int index) throws RefusedException {
@@ -184,7 +205,7 @@ public final class GroupRules {
         }
     }
 
-    private static boolean isTopicId(String text) {
+    public static boolean isTopicId(String text) {
         try {
             var unused = TopicId.parse(text);
             return true;

@@ -14,6 +14,7 @@ import io.taffrail.broker.group.GroupTimeouts;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.share.ShareLeaders;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
 import java.util.ArrayList;
@@ -70,7 +71,7 @@ public final class GroupService {
         LeaderQueries leaders =
                 new LeaderQueries(cluster, environment.listOffsets(), environment.timer());
         StartOffsets offsets = new StartOffsets(leaders);
-        LogViews views = new LogViews(leaders, cluster);
+        LogViews views = new LogViews(leaders.uncommitted(), cluster);
         GroupTopic topic = new GroupTopic(cluster, environment.controller(), environment.clock());
         GroupCounts counts = new GroupCounts();
         GroupMemory memory = new GroupMemory(environment.limits());
@@ -87,6 +88,7 @@ public final class GroupService {
                                 cluster,
                                 offsets,
                                 views,
+                                new ShareLeaders(cluster, partitions, environment.forwarding()),
                                 counts,
                                 memory,
                                 GroupTimeouts.DEFAULT,
@@ -134,6 +136,11 @@ public final class GroupService {
 
     /** Returns the way to the coordinators. */
     public GroupAccess access() {
+        return router;
+    }
+
+    /** Returns the way to the coordinators of writers. */
+    public WriterAccess writers() {
         return router;
     }
 

@@ -64,7 +64,7 @@ public final class GroupTopic {
     }
 
     /** Returns the partition that holds a group. */
-    static int partitionOf(String groupId) {
+    public static int partitionOf(String groupId) {
         return Partitioner.partitionOf(groupId.getBytes(UTF_8), PARTITIONS);
     }
 

@@ -3,6 +3,7 @@ package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
@@ -171,5 +172,17 @@ final class LeaderQueries {
             var unused = answer.thenRun(() -> late.cancel(false));
         }
         return answer;
+    }
+
+    /** Returns queries that see the whole log, also behind open transactions. */
+    LeaderQueries uncommitted() {
+        return new LeaderQueries(
+                cluster,
+                request ->
+                        listOffsets.apply(
+                                request.toBuilder()
+                                        .setIsolation(Isolation.ISOLATION_READ_UNCOMMITTED)
+                                        .build()),
+                timer);
     }
 }

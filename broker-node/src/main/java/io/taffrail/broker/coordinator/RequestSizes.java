@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
+import io.taffrail.api.internal.v1.WriterRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.broker.group.Message;
@@ -38,7 +39,13 @@ final class RequestSizes {
         for (GroupPosition position : request.getCommit().getPositionsList()) {
             bytes += position.getGrant() == 0 ? ITEM + LOOKUP : ITEM;
         }
-        return request.hasDescribe() ? bytes + DESCRIPTION : bytes;
+        WriterRequest writer = request.getWriter();
+        bytes +=
+                ofItems(
+                        writer.getDecide().getSharesCount()
+                                + writer.getDecide().getPositionsCount()
+                                + writer.getResolve().getSharesCount());
+        return request.hasDescribe() || writer.hasDescribe() ? bytes + DESCRIPTION : bytes;
     }
 
     static long of(Message message) {

@@ -9,13 +9,15 @@ import java.util.Set;
 
 /**
  * Entries that can be sent unchanged, from the first entry on. Determined from the headers alone.
+ * Aborted entries between them are left out (T11).
  *
- * @param bytes size of these entries
+ * @param bytes size of these entries, without the aborted ones
+ * @param abortedBytes size of the aborted ones
  * @param records number of records in them
  * @param nextOffset offset after the last of them
  * @param stop reason why the next entry does not belong to them
  */
-record EntryRun(int bytes, long records, long nextOffset, Stop stop) {
+record EntryRun(int bytes, int abortedBytes, long records, long nextOffset, Stop stop) {
     /** Reasons why a run ends. */
     enum Stop {
         /** There is no further entry, or no credit for it. */
@@ -42,6 +44,7 @@ record EntryRun(int bytes, long records, long nextOffset, Stop stop) {
             ByteBuffer buffer, boolean headersOnly, ReadPlan plan, Set<Compression> accepted) {
         int at = 0;
         int bytes = 0;
+        int abortedBytes = 0;
         long records = 0;
         long nextOffset = plan.fromOffset();
         Stop stop = Stop.DONE;
@@ -56,17 +59,35 @@ record EntryRun(int bytes, long records, long nextOffset, Stop stop) {
                 break;
             }
             nextOffset = RecordBatchLayout.endOffset(buffer, at);
-            records += RecordBatchLayout.recordCount(buffer, at);
-            bytes += RecordBatchLayout.entryBytes(buffer, at);
-            at = headersOnly ? at + RecordBatchLayout.HEADER_BYTES : bytes;
+            if (plan.hides(buffer, at)) {
+                abortedBytes += RecordBatchLayout.entryBytes(buffer, at);
+            } else {
+                records += RecordBatchLayout.recordCount(buffer, at);
+                bytes += RecordBatchLayout.entryBytes(buffer, at);
+            }
+            at = headersOnly ? at + RecordBatchLayout.HEADER_BYTES : bytes + abortedBytes;
         }
-        return new EntryRun(bytes, records, nextOffset, stop);
+        return new EntryRun(bytes, abortedBytes, records, nextOffset, stop);
+    }
+
+    /** Copies the entries of this run that are not aborted. */
+    ByteBuffer withoutAborted(ByteBuffer entries, ReadPlan plan) {
+        ByteBuffer kept = ByteBuffer.allocate(bytes);
+        for (int at = 0; kept.hasRemaining(); at += RecordBatchLayout.entryBytes(entries, at)) {
+            if (!plan.hides(entries, at)) {
+                kept.put(entries.slice(at, RecordBatchLayout.entryBytes(entries, at)));
+            }
+        }
+        return kept.flip();
     }
 
     private static Stop whyNot(
             ByteBuffer entries, int at, ReadPlan plan, Set<Compression> accepted) {
         if (RecordBatchLayout.baseOffset(entries, at) >= plan.endOffset()) {
             return Stop.AT_END;
+        }
+        if (plan.hides(entries, at)) {
+            return Stop.DONE;
         }
         int bytes = RecordBatchLayout.entryBytes(entries, at);
         if (bytes > plan.maxContentBytes()) {

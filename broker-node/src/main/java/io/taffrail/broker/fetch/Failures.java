@@ -15,7 +15,8 @@ final class Failures {
 
     private Failures() {}
 
-    static LogFailure outOfRange(PartitionLeader leader, long offset) {
+    static LogFailure outOfRange(ReadableLog log, long offset) {
+        PartitionLeader leader = log.leader();
         LogFailure failure =
                 LogFailure.of(
                                 LogError.OFFSET_OUT_OF_RANGE,
@@ -26,9 +27,9 @@ final class Failures {
                                                 leader.logStartOffset(),
                                                 leader.logEndOffset()))
                         .with("log_start_offset", leader.logStartOffset());
-        return leader.highWatermark().isPresent()
-                ? failure.with("high_watermark", leader.highWatermark().getAsLong())
-                : failure;
+        return log.visibility()
+                .map(visible -> failure.with("high_watermark", visible.endOffset()))
+                .orElse(failure);
     }
 
     static LogFailure corrupt(PartitionLeader leader, long offset) {

@@ -14,6 +14,7 @@ import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.logstore.RecentEntries;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.util.Optional;
@@ -34,6 +35,7 @@ final class LeaderFetchSlot implements FetchSlot {
     private final AtomicBoolean woken = new AtomicBoolean();
 
     private PartitionLeader leader; // null until it is found
+    private ReadableLog log; // null until the leader is found
     private Subscription subscription = () -> {};
     private boolean searching; // for the start offset
     private boolean started;
@@ -90,6 +92,7 @@ final class LeaderFetchSlot implements FetchSlot {
             owner.onLedElsewhere(this, open, credit.asDemand(), elsewhere);
         } else {
             leader = ((PartitionLookup.Here) lookup).leader();
+            log = ReadableLog.of(leader, open.getIsolation());
             subscription = leader.subscribe(this::wake); // before the first read
             ready();
         }
@@ -159,11 +162,11 @@ final class LeaderFetchSlot implements FetchSlot {
             return false;
         }
         if (nextOffset < leader.logStartOffset()) {
-            return fail(Failures.outOfRange(leader, nextOffset));
+            return fail(Failures.outOfRange(log, nextOffset));
         }
         if (reading) {
             changedMeanwhile = true;
-        } else if (credit.isPositive() && reads.hasCommitted(leader, nextOffset)) {
+        } else if (credit.isPositive() && reads.hasVisible(log, nextOffset)) {
             return read();
         }
         sendProgressIfDue();
@@ -182,14 +185,14 @@ final class LeaderFetchSlot implements FetchSlot {
             return false;
         }
         if (!terms.start().readsDisk()) {
-            return startAt(Start.find(leader, terms.start()));
+            return startAt(Start.find(log, terms.start()));
         }
         searching = true;
         parts.stream()
                 .runOn(
                         parts.pump().readers(leader.queues()),
                         () -> {
-                            Start found = Start.find(leader, terms.start());
+                            Start found = Start.find(log, terms.start());
                             parts.stream().later(() -> searched(found));
                         });
         return false;
@@ -223,8 +226,9 @@ final class LeaderFetchSlot implements FetchSlot {
 
     private boolean read() {
         boolean inMemory = reads.isInMemory();
+        Visibility visible = log.visibleNow();
         Optional<RecentEntries> recent =
-                inMemory ? reads.recent(leader, nextOffset) : Optional.empty();
+                inMemory ? reads.recent(log, visible, nextOffset) : Optional.empty();
         if (recent.isEmpty() && !parts.pump().mayRead(this, inMemory)) {
             return false;
         }
@@ -234,7 +238,7 @@ final class LeaderFetchSlot implements FetchSlot {
         }
         ByteBudget.Charge charge = room.get();
         readBeganNanos = nanoTime();
-        ReadPlan plan = reads.plan(leader, nextOffset, charge.bytes());
+        ReadPlan plan = reads.plan(log, visible, nextOffset, charge.bytes());
 
         if (recent.isPresent()) {
             return take(reads.of(plan, recent.get()), charge);
@@ -355,8 +359,14 @@ final class LeaderFetchSlot implements FetchSlot {
     }
 
     private FetchResponse.Builder state(FetchResponse.Builder message) {
+        // Read first. Otherwise it could rise in between, and look like an open transaction.
+        long replicatedEndOffset = leader.highWatermark().orElse(0);
+        long endOffset = log.endOffset();
+        if (replicatedEndOffset > endOffset) {
+            message.setReplicatedEndOffset(replicatedEndOffset);
+        }
         return message.setSlot(number)
-                .setHighWatermark(Places.committedEnd(leader))
+                .setHighWatermark(endOffset)
                 .setLogStartOffset(leader.logStartOffset())
                 .setNext(Places.before(leader, nextOffset));
     }

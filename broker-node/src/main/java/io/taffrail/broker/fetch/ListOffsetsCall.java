@@ -3,12 +3,12 @@ package io.taffrail.broker.fetch;
 
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.Routing;
-import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.model.LogFailure;
@@ -69,7 +69,7 @@ final class ListOffsetsCall {
         OffsetForwarding elsewhere = new OffsetForwarding(environment.forwarding(), request);
         List<CompletableFuture<?>> found = new ArrayList<>();
         for (OffsetQuery asked : request.getQueriesList()) {
-            found.add(look(asked, mayForward, elsewhere));
+            found.add(look(asked, request.getIsolation(), mayForward, elsewhere));
         }
         return all(found)
                 .thenRun(elsewhere::send)
@@ -84,7 +84,10 @@ final class ListOffsetsCall {
     }
 
     private CompletableFuture<?> look(
-            OffsetQuery asked, boolean mayForward, OffsetForwarding elsewhere) {
+            OffsetQuery asked,
+            Isolation isolation,
+            boolean mayForward,
+            OffsetForwarding elsewhere) {
         CompletableFuture<Supplier<OffsetResult>> answer = new CompletableFuture<>();
         answers.add(answer);
         try {
@@ -98,7 +101,10 @@ final class ListOffsetsCall {
                                 if (where instanceof PartitionLookup.Elsewhere leader) {
                                     elsewhere.add(leader, asked, answer);
                                 } else if (where instanceof PartitionLookup.Here here) {
-                                    answerHere(lookup, here.leader(), answer);
+                                    answerHere(
+                                            lookup,
+                                            ReadableLog.of(here.leader(), isolation),
+                                            answer);
                                 } else {
                                     refuse(
                                             asked,
@@ -114,10 +120,10 @@ final class ListOffsetsCall {
 
     private synchronized void answerHere(
             OffsetLookup lookup,
-            PartitionLeader leader,
+            ReadableLog log,
             CompletableFuture<Supplier<OffsetResult>> answer) {
         if (!lookup.readsDisk()) {
-            answer.complete(() -> lookup.answer(leader));
+            answer.complete(() -> lookup.answer(log));
             return;
         }
         CompletableFuture<OffsetResult> read =
@@ -125,8 +131,8 @@ final class ListOffsetsCall {
                         before ->
                                 isCancelled.getAsBoolean()
                                         ? OffsetResult.getDefaultInstance()
-                                        : lookup.answer(leader),
-                        leader.queues().reads(environment.readers()));
+                                        : lookup.answer(log),
+                        log.leader().queues().reads(environment.readers()));
         lastRead = read.whenComplete((result, thrown) -> answer.complete(read::join));
     }
 

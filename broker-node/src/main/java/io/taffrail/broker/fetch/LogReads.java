@@ -2,6 +2,7 @@
 package io.taffrail.broker.fetch;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.stream.EntrySource;
 import io.taffrail.broker.stream.ZeroCopy;
@@ -13,7 +14,6 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +63,10 @@ final class LogReads {
             Optional<EntryRun> run =
                     zeroCopy.headersOf(slice)
                             .map(headers -> EntryRun.measure(headers, plan, accepted))
-                            .filter(found -> found.bytes() >= ZeroCopy.MIN_BYTES);
+                            .filter(
+                                    found ->
+                                            found.bytes() >= ZeroCopy.MIN_BYTES
+                                                    && found.abortedBytes() == 0);
             if (run.isEmpty()) {
                 return Optional.empty();
             }
@@ -75,6 +78,7 @@ final class LogReads {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // the outcome has this buffer, or a copy of a part
     private ReadOutcome copied(ReadPlan plan, Set<Compression> accepted, LogSlice slice)
             throws IOException {
         ByteBuf entries = source.take(slice);
@@ -82,7 +86,8 @@ final class LogReads {
         try {
             ReadOutcome outcome = batches(plan, accepted, entries);
             handedOver =
-                    outcome instanceof ReadOutcome.Content content && content.entries().isPresent();
+                    outcome instanceof ReadOutcome.Content content
+                            && content.entries().filter(sent -> sent == entries).isPresent();
             return outcome;
         } finally {
             if (!handedOver) {
@@ -100,10 +105,18 @@ final class LogReads {
                 run.nextOffset());
     }
 
-    /** Returns the outcome for entries that were read. It owns them if it has entries. */
+    /**
+     * Returns the outcome for entries that were read. It has the same buffer, or none, or a copy
+     * without the aborted entries.
+     */
     static ReadOutcome batches(ReadPlan plan, Set<Compression> accepted, ByteBuf entries) {
         ByteBuffer bytes = entries.nioBuffer();
         EntryRun run = EntryRun.measure(bytes, plan, accepted);
+        if (run.abortedBytes() > 0) {
+            return run.bytes() == 0
+                    ? ReadOutcome.passed(run.nextOffset())
+                    : content(run, Unpooled.wrappedBuffer(run.withoutAborted(bytes, plan)));
+        }
         if (run.bytes() > 0) {
             return content(run, entries.writerIndex(entries.readerIndex() + run.bytes()));
         }
@@ -163,10 +176,11 @@ final class LogReads {
     }
 
     private static ReadOutcome readOnce(ReadPlan plan, Use use) throws IOException {
-        OptionalLong highWatermark = plan.leader().highWatermark(); // as it was before the read
-        LogReadResult result = plan.leader().read(plan.fromOffset(), plan.maxBytes());
+
+        LogReadResult result =
+                plan.leader().read(plan.fromOffset(), plan.visible().endOffset(), plan.maxBytes());
         if (result instanceof LogReadResult.OutOfRange) {
-            return new ReadOutcome.Failed(Failures.outOfRange(plan.leader(), plan.fromOffset()));
+            return new ReadOutcome.Failed(Failures.outOfRange(plan.log(), plan.fromOffset()));
         }
         if (result instanceof LogReadResult.Damaged) {
             return new ReadOutcome.Failed(Failures.corrupt(plan.leader(), plan.fromOffset()));
@@ -176,16 +190,16 @@ final class LogReads {
             slice.close();
             return new ReadOutcome.Nothing();
         }
-        if (isTooLittle(plan, slice, highWatermark)) {
+        if (isTooLittle(plan, slice)) {
             slice.close();
             return new ReadOutcome.TooLittle();
         }
         return use.of(slice);
     }
 
-    private static boolean isTooLittle(ReadPlan plan, LogSlice slice, OptionalLong highWatermark) {
+    private static boolean isTooLittle(ReadPlan plan, LogSlice slice) {
         return slice.bytes() < plan.minBytes()
                 && slice.nextOffset() < plan.endOffset()
-                && slice.nextOffset() >= highWatermark.orElse(Long.MAX_VALUE);
+                && slice.nextOffset() >= plan.visible().endOffset();
     }
 }

@@ -8,6 +8,7 @@ import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.io.IOException;
@@ -54,20 +55,21 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
     }
 
     /** Returns the answer of this broker if it leads the partition. May wait for the disk. */
-    OffsetResult answer(PartitionLeader leader) {
+    OffsetResult answer(ReadableLog log) {
+        PartitionLeader leader = log.leader();
         OffsetResult.Builder result =
                 named(asked).setTopicId(leader.partition().topicId().toString());
-        Optional<LogFailure> failure =
-                readsDisk() ? findRecord(leader, result) : findEnd(leader, result);
+        Optional<LogFailure> failure = readsDisk() ? findRecord(log, result) : findEnd(log, result);
         failure.ifPresent(why -> result.setError(StatusTranslator.toStatus(why)));
         return result.build();
     }
 
-    private Optional<LogFailure> findEnd(PartitionLeader leader, OffsetResult.Builder result) {
+    private Optional<LogFailure> findEnd(ReadableLog log, OffsetResult.Builder result) {
+        PartitionLeader leader = log.leader();
         if (leader.ended().isPresent()) {
             return leader.ended();
         }
-        Start found = Start.find(leader, point);
+        Start found = Start.find(log, point);
         if (found instanceof Start.At at) {
             result.setPosition(Places.before(leader, at.offset()));
             return Optional.empty();
@@ -78,18 +80,21 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
                         : Failures.highWatermarkUnknown(leader));
     }
 
-    private Optional<LogFailure> findRecord(PartitionLeader leader, OffsetResult.Builder result) {
+    private Optional<LogFailure> findRecord(ReadableLog log, OffsetResult.Builder result) {
+        PartitionLeader leader = log.leader();
         if (leader.ended().isPresent()) {
             return leader.ended();
         }
-        if (leader.highWatermark().isEmpty()) {
+        Optional<Visibility> visible = log.visibility();
+        if (visible.isEmpty()) {
             return Optional.of(Failures.highWatermarkUnknown(leader));
         }
         try {
             Optional<TimedOffset> found =
                     point instanceof StartPoint.AtTime time
-                            ? leader.offsetOfTime(time.timestampMs())
-                            : RecordTime.from(leader, ((StartPoint.AtOffset) point).offset());
+                            ? leader.offsetOfTime(time.timestampMs(), visible.get())
+                            : RecordTime.from(
+                                    leader, visible.get(), ((StartPoint.AtOffset) point).offset());
             if (found.isPresent()) {
                 result.setPosition(Places.before(leader, found.get().offset()))
                         .setTimestampMs(found.get().timestampMs());

@@ -19,12 +19,4 @@ final class Places {
         }
         return position.build();
     }
-
-    /**
-     * Returns the high watermark, or the log start offset while the high watermark is not known
-     * (P13). All records below the log start were committed.
-     */
-    static long committedEnd(PartitionLeader leader) {
-        return leader.highWatermark().orElse(leader.logStartOffset());
-    }
 }

@@ -51,6 +51,7 @@ final class ReadCall {
 
     private volatile Executor readers; // through the queue of the log, once it is found
     private PartitionLeader leader; // null until it is found
+    private ReadableLog log; // null until the leader is found
     private Subscription subscription = () -> {};
     private Future<?> waiting; // null if the call does not wait
     private CompletableFuture<ForwardOutcome<ReadResponse>> elsewhere = new CompletableFuture<>();
@@ -147,6 +148,7 @@ final class ReadCall {
             return;
         }
         leader = ((PartitionLookup.Here) lookup).leader();
+        log = ReadableLog.of(leader, bounds.asked().getIsolation());
         if (mayWait) {
             subscription = leader.subscribe(() -> later(this::look));
             waiting =
@@ -217,7 +219,7 @@ final class ReadCall {
     }
 
     private boolean start() {
-        Start found = Start.find(leader, bounds.start());
+        Start found = Start.find(log, bounds.start());
         if (found instanceof Start.Refused refused) {
             fail(refused.failure());
             return false;
@@ -261,7 +263,8 @@ final class ReadCall {
 
     private ReadPlan plan(int bytesLeft, int recordsLeft) {
         return new ReadPlan(
-                leader,
+                log,
+                log.visibleNow(),
                 nextOffset,
                 Long.MAX_VALUE,
                 0,
@@ -291,7 +294,7 @@ final class ReadCall {
 
     private void answer() {
         response.setNext(Places.before(leader, nextOffset))
-                .setHighWatermark(Places.committedEnd(leader))
+                .setHighWatermark(log.endOffset())
                 .setLogStartOffset(leader.logStartOffset())
                 .setTopicId(leader.partition().topicId().toString());
         charge.ifPresent(held -> held.resize((int) responseBytes));

@@ -43,6 +43,13 @@ sealed interface ReadOutcome {
     /** The read failed, and so would the next one. */
     record Failed(LogFailure failure) implements ReadOutcome {}
 
+    /**
+     * Returns a response without records that moves the client past markers and aborted records.
+     */
+    static Content passed(long nextOffset) {
+        return new Content(FetchResponse.newBuilder(), Optional.empty(), 0, 0, nextOffset);
+    }
+
     /** Releases what the outcome holds, if it is not sent. */
     default void discard() {}
 }

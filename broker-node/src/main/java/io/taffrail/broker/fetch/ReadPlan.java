@@ -2,10 +2,13 @@
 package io.taffrail.broker.fetch;
 
 import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.logstore.transaction.Visibility;
+import java.nio.ByteBuffer;
 
 /**
  * Options of one read of the log.
  *
+ * @param visible what the reader may see, as it was before the read
  * @param fromOffset offset where the read begins
  * @param endOffset exclusive end: later records are not sent
  * @param minBytes minimum size. If fewer bytes are committed, the read returns {@link
@@ -16,7 +19,8 @@ import io.taffrail.broker.replication.PartitionLeader;
  * @param creditRecords the same in records
  */
 record ReadPlan(
-        PartitionLeader leader,
+        ReadableLog log,
+        Visibility visible,
         long fromOffset,
         long endOffset,
         int minBytes,
@@ -26,6 +30,15 @@ record ReadPlan(
         long creditRecords) {
     /** Space for all fields of a response other than batches and records. */
     private static final int MESSAGE_OVERHEAD_BYTES = 128;
+
+    PartitionLeader leader() {
+        return log.leader();
+    }
+
+    /** Returns whether the reader must not get an entry. Needs only its header. */
+    boolean hides(ByteBuffer entries, int at) {
+        return visible.aborted().contains(entries, at);
+    }
 
     /** Returns the maximum size of a single batch or record. */
     int maxContentBytes() {

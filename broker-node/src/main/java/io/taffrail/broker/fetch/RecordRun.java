@@ -6,6 +6,7 @@ import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.MalformedRecordsException;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.nio.ByteBuffer;
@@ -26,6 +27,7 @@ final class RecordRun {
     private int messageBytes;
     private long nextOffset;
     private boolean full;
+    private boolean passedTransaction;
     private Optional<LogFailure> failure = Optional.empty();
 
     private RecordRun(ReadPlan plan) {
@@ -42,6 +44,12 @@ final class RecordRun {
     private void gather(ByteBuffer entries) {
         int at = 0;
         while (!full && at < entries.limit()) {
+            if (EntryRun.isWhole(entries, at)
+                    && (plan.hides(entries, at) || Markers.isMarker(entries, at))) {
+                pass(entries, at);
+                at += RecordBatchLayout.entryBytes(entries, at);
+                continue;
+            }
             Optional<StoredBatch> batch =
                     EntryRun.isWhole(entries, at)
                             ? StoredBatch.open(entries, at, plan.leader().partition())
@@ -58,6 +66,16 @@ final class RecordRun {
             }
             at += batch.get().entryBytes();
         }
+    }
+
+    /** Moves past a marker or an aborted batch, but not past the end offset. */
+    private void pass(ByteBuffer entries, int at) {
+        nextOffset =
+                Math.min(
+                        RecordBatchLayout.endOffset(entries, at),
+                        Math.max(nextOffset, plan.endOffset()));
+        full = nextOffset >= plan.endOffset();
+        passedTransaction = true;
     }
 
     private void add(StoredBatch batch) {
@@ -124,8 +142,9 @@ final class RecordRun {
             return new ReadOutcome.Content(
                     message, Optional.empty(), costBytes, message.getRecordsCount(), nextOffset);
         }
-        return failure.isPresent()
-                ? new ReadOutcome.Failed(failure.get())
-                : new ReadOutcome.Gap(nextOffset);
+        if (failure.isPresent()) {
+            return new ReadOutcome.Failed(failure.get());
+        }
+        return passedTransaction ? ReadOutcome.passed(nextOffset) : new ReadOutcome.Gap(nextOffset);
     }
 }

@@ -6,6 +6,7 @@ import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.segment.TimestampType;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.batch.MalformedRecordsException;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
@@ -18,14 +19,15 @@ final class RecordTime {
     private RecordTime() {}
 
     /**
-     * Returns the first committed record at {@code offset} or a later one. Reads the disk.
+     * Returns the first visible record at {@code offset} or a later one. Reads the disk.
      *
      * @throws IOException if the log cannot be read, or is damaged
      */
-    static Optional<TimedOffset> from(PartitionLeader leader, long offset) throws IOException {
+    static Optional<TimedOffset> from(PartitionLeader leader, Visibility visible, long offset)
+            throws IOException {
         long from = Math.max(offset, leader.logStartOffset());
-        while (from < leader.highWatermark().orElse(0)) {
-            LogReadResult result = leader.read(from, 1); // one batch
+        while (from < visible.endOffset()) {
+            LogReadResult result = leader.read(from, visible.endOffset(), 1); // one batch
             if (!(result instanceof LogSlice slice)) {
                 throw new IOException("the log is damaged or was truncated there");
             }
@@ -33,7 +35,11 @@ final class RecordTime {
                 if (slice.bytes() == 0) {
                     return Optional.empty(); // the rest was compacted away
                 }
-                Optional<TimedOffset> found = from(leader, slice.copy(), from);
+                ByteBuffer entry = slice.copy();
+                Optional<TimedOffset> found =
+                        visible.aborted().contains(entry, 0)
+                                ? Optional.empty()
+                                : from(leader, entry, from);
                 if (found.isPresent()) {
                     return found;
                 }

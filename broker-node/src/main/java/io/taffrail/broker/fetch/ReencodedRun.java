@@ -72,7 +72,8 @@ final class ReencodedRun {
         return hasCredit
                 && EntryRun.isWhole(entries, at)
                 && RecordBatchLayout.baseOffset(entries, at) < plan.endOffset()
-                && !goesAsItIs(entries, at);
+                && !goesAsItIs(entries, at)
+                && !plan.hides(entries, at);
     }
 
     private boolean goesAsItIs(ByteBuffer entries, int at) {

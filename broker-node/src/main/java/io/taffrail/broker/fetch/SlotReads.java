@@ -2,11 +2,10 @@
 package io.taffrail.broker.fetch;
 
 import io.netty.buffer.Unpooled;
-import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.logstore.RecentEntries;
+import io.taffrail.logstore.transaction.Visibility;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
@@ -32,16 +31,16 @@ final class SlotReads {
     }
 
     /**
-     * Returns whether there are records below the high watermark. If not, the client is at the tail
+     * Returns whether there are entries that the client may read. If not, the client is at the tail
      * of the log.
      */
-    boolean hasCommitted(PartitionLeader leader, long nextOffset) {
-        OptionalLong highWatermark = leader.highWatermark();
-        if (highWatermark.isPresent() && nextOffset >= highWatermark.getAsLong()) {
+    boolean hasVisible(ReadableLog log, long nextOffset) {
+        Optional<Visibility> visible = log.visibility();
+        if (visible.isPresent() && nextOffset >= visible.get().endOffset()) {
             atTail = true;
             atTailNanos = nanoTime();
         }
-        return highWatermark.isPresent() && nextOffset < highWatermark.getAsLong();
+        return visible.isPresent() && nextOffset < visible.get().endOffset();
     }
 
     /**
@@ -63,10 +62,11 @@ final class SlotReads {
         return (int) Math.min(responseBytes, credit.bytes());
     }
 
-    ReadPlan plan(PartitionLeader leader, long nextOffset, int maxBytes) {
+    ReadPlan plan(ReadableLog log, Visibility visible, long nextOffset, int maxBytes) {
         int minBytes = heldEnough ? 0 : Math.min(terms.minBytes(), maxBytes);
         return new ReadPlan(
-                leader,
+                log,
+                visible,
                 nextOffset,
                 terms.endOffset(),
                 minBytes,
@@ -79,8 +79,12 @@ final class SlotReads {
     /**
      * Returns entries that can be had without another thread, if they are enough for the client.
      */
-    Optional<RecentEntries> recent(PartitionLeader leader, long nextOffset) {
-        return leader.readRecent(nextOffset, Math.min(wantedBytes(), ByteBudget.FLOOR_BYTES))
+    Optional<RecentEntries> recent(ReadableLog log, Visibility visible, long nextOffset) {
+        return log.leader()
+                .readRecent(
+                        nextOffset,
+                        visible.endOffset(),
+                        Math.min(wantedBytes(), ByteBudget.FLOOR_BYTES))
                 .filter(recent -> recent.entries().remaining() >= terms.minBytes());
     }
 

@@ -3,12 +3,12 @@ package io.taffrail.broker.fetch;
 
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
 import java.io.IOException;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** Result of looking for a {@link StartPoint} in the current log. */
 sealed interface Start {
@@ -24,27 +24,29 @@ sealed interface Start {
     /** The log does not contain the start point. */
     record Refused(LogFailure failure) implements Start {}
 
-    static Start find(PartitionLeader leader, StartPoint point) {
+    static Start find(ReadableLog log, StartPoint point) {
+        PartitionLeader leader = log.leader();
         if (point instanceof StartPoint.Earliest) {
             return new At(leader.logStartOffset());
         }
         if (point instanceof StartPoint.AtOffset at) {
-            return atOffset(leader, at);
+            return atOffset(log, at);
         }
-        OptionalLong highWatermark = leader.highWatermark();
-        if (highWatermark.isEmpty()) {
+        Optional<Visibility> visible = log.visibility();
+        if (visible.isEmpty()) {
             return new NotYet();
         }
         if (point instanceof StartPoint.BeforeLatest before) {
-            long wanted = highWatermark.getAsLong() - before.records(); // neither is negative
+            long wanted = visible.get().endOffset() - before.records(); // neither is negative
             return new At(Math.max(wanted, leader.logStartOffset()));
         }
-        return atTime(leader, (StartPoint.AtTime) point, highWatermark.getAsLong());
+        return atTime(leader, (StartPoint.AtTime) point, visible.get());
     }
 
-    private static Start atOffset(PartitionLeader leader, StartPoint.AtOffset at) {
+    private static Start atOffset(ReadableLog log, StartPoint.AtOffset at) {
+        PartitionLeader leader = log.leader();
         if (at.offset() < leader.logStartOffset()) {
-            return new Refused(Failures.outOfRange(leader, at.offset()));
+            return new Refused(Failures.outOfRange(log, at.offset()));
         }
         Optional<LogFailure> truncated = truncatedBelow(leader, at);
         if (truncated.isPresent()) {
@@ -53,7 +55,7 @@ sealed interface Start {
                     : new Refused(truncated.get());
         }
         return at.offset() > leader.logEndOffset()
-                ? new Refused(Failures.outOfRange(leader, at.offset()))
+                ? new Refused(Failures.outOfRange(log, at.offset()))
                 : new At(at.offset());
     }
 
@@ -86,10 +88,10 @@ sealed interface Start {
     }
 
     private static Start atTime(
-            PartitionLeader leader, StartPoint.AtTime time, long highWatermark) {
+            PartitionLeader leader, StartPoint.AtTime time, Visibility visible) {
         try {
-            Optional<TimedOffset> found = leader.offsetOfTime(time.timestampMs());
-            return new At(found.map(TimedOffset::offset).orElse(highWatermark));
+            Optional<TimedOffset> found = leader.offsetOfTime(time.timestampMs(), visible);
+            return new At(found.map(TimedOffset::offset).orElse(visible.endOffset()));
         } catch (IOException e) {
             return new Refused(
                     leader.ended()

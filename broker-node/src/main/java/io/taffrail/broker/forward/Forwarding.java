@@ -8,6 +8,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
@@ -146,39 +147,48 @@ public final class Forwarding {
     /** Requests offsets of partitions that one broker leads. The future never fails. */
     public CompletableFuture<ForwardOutcome<ListOffsetsResponse>> listOffsets(
             ListOffsetsRequest request, Duration atMost, Elsewhere leader) {
-        return outcome(
-                ClientCalls.futureUnaryCall(
-                        channel(leader)
-                                .newCall(LogServiceGrpc.getListOffsetsMethod(), within(atMost)),
-                        request.toBuilder().setRouting(Routing.ROUTING_DIRECT_ONLY).build()),
+        return ask(
+                LogServiceGrpc.getListOffsetsMethod(),
+                request.toBuilder().setRouting(Routing.ROUTING_DIRECT_ONLY).build(),
+                atMost,
                 leader);
     }
 
     /** Deletes records of partitions that one broker leads. The future never fails. */
     public CompletableFuture<ForwardOutcome<DeleteRecordsResponse>> deleteRecords(
             DeleteRecordsRequest request, Duration atMost, Elsewhere leader) {
-        return outcome(
-                ClientCalls.futureUnaryCall(
-                        channel(leader)
-                                .newCall(AdminServiceGrpc.getDeleteRecordsMethod(), within(atMost)),
-                        request),
-                leader);
+        return ask(AdminServiceGrpc.getDeleteRecordsMethod(), request, atMost, leader);
     }
 
     /** Asks a broker about itself. Completes with empty if it does not answer, and never fails. */
     public CompletableFuture<Optional<BrokerDescription>> describeBroker(
             DescribeBrokerRequest request, Duration atMost, HostPort address) {
-        CompletableFuture<Optional<BrokerDescription>> answer = new CompletableFuture<>();
+        return askBroker(AdminServiceGrpc.getDescribeBrokerMethod(), request, atMost, address)
+                .thenApply(answer -> answer.map(DescribeBrokerResponse::getBroker));
+    }
+
+    /** Calls a leader once. */
+    public <Q, R> CompletableFuture<ForwardOutcome<R>> ask(
+            MethodDescriptor<Q, R> method, Q request, Duration atMost, Elsewhere leader) {
+        return outcome(
+                ClientCalls.futureUnaryCall(
+                        channel(leader).newCall(method, within(atMost)), request),
+                leader);
+    }
+
+    /** Calls a broker once. Completes with empty if the call fails. */
+    public <Q, R> CompletableFuture<Optional<R>> askBroker(
+            MethodDescriptor<Q, R> method, Q request, Duration atMost, HostPort address) {
+        CompletableFuture<Optional<R>> answer = new CompletableFuture<>();
         Futures.addCallback(
                 ClientCalls.futureUnaryCall(
                         ForwardedCalls.marking(peers.channel(address, PeerChannels.Use.CONTROL))
-                                .newCall(
-                                        AdminServiceGrpc.getDescribeBrokerMethod(), within(atMost)),
+                                .newCall(method, within(atMost)),
                         request),
-                new FutureCallback<>() {
+                new FutureCallback<R>() {
                     @Override
-                    public void onSuccess(DescribeBrokerResponse response) {
-                        answer.complete(Optional.of(response.getBroker()));
+                    public void onSuccess(R response) {
+                        answer.complete(Optional.of(response));
                     }
 
                     @Override
@@ -193,13 +203,10 @@ public final class Forwarding {
     /** Sends a request to the coordinator of consumer groups. The future never fails. */
     public CompletableFuture<ForwardOutcome<AskCoordinatorResponse>> askCoordinator(
             AskCoordinatorRequest request, Duration atMost, Elsewhere leader) {
-        return outcome(
-                ClientCalls.futureUnaryCall(
-                        channel(leader)
-                                .newCall(
-                                        CoordinatorServiceGrpc.getAskCoordinatorMethod(),
-                                        within(atMost)),
-                        request.toBuilder().setCoordinator(coordinator(leader)).build()),
+        return ask(
+                CoordinatorServiceGrpc.getAskCoordinatorMethod(),
+                request.toBuilder().setCoordinator(coordinator(leader)).build(),
+                atMost,
                 leader);
     }
 

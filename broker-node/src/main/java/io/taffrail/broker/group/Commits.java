@@ -27,9 +27,26 @@ final class Commits {
 
     private static Optional<LogFailure> commit(
             Draft draft, String groupId, Progress progress, Optional<String> principal) {
+        Optional<LogFailure> refusal = refusalOfSender(draft, groupId, progress, principal);
+        if (refusal.isPresent()) {
+            return refusal;
+        }
+        refusal =
+                draft.table().claim(groupId, progress.partition()).isPresent()
+                        ? store(draft, groupId, progress)
+                        : storeFirst(draft, groupId, progress);
+        if (progress.grant() == 0) {
+            draft.share(groupId, Roster.Share.NOW); // it may have had no position before
+        }
+        return refusal;
+    }
+
+    /** Returns why the sender of a position has no right to store it (G1, G17). */
+    static Optional<LogFailure> refusalOfSender(
+            Draft draft, String groupId, Progress progress, Optional<String> principal) {
         Optional<Claim> claim = draft.table().claim(groupId, progress.partition());
         if (progress.grant() == 0) {
-            return commitFromOutside(draft, groupId, progress, claim);
+            return refusalFromOutside(draft, groupId, progress, claim);
         }
         if (claim.isEmpty()
                 || claim.get().grant() != progress.grant()
@@ -41,11 +58,11 @@ final class Commits {
                                     .formatted(
                                             progress.topic(), progress.partition().partition())));
         }
-        return store(draft, groupId, progress);
+        return Optional.empty();
     }
 
-    /** Stores a position of a program that is not a member, unless the partition has an owner. */
-    private static Optional<LogFailure> commitFromOutside(
+    /** Refuses a program that is not a member if the partition has an owner, or does not exist. */
+    private static Optional<LogFailure> refusalFromOutside(
             Draft draft, String groupId, Progress progress, Optional<Claim> claim) {
         if (claim.isPresent() && draft.roster(groupId).owns(claim.get())) {
             return Optional.of(
@@ -58,15 +75,9 @@ final class Commits {
                                             progress.topic(),
                                             progress.partition().partition())));
         }
-        if (claim.isEmpty() && !draft.exists(progress.partition())) {
-            return Optional.of(Coordinator.unknown(progress.partition()));
-        }
-        Optional<LogFailure> refusal =
-                claim.isPresent()
-                        ? store(draft, groupId, progress)
-                        : storeFirst(draft, groupId, progress);
-        draft.share(groupId, Roster.Share.NOW); // it may have had no position before
-        return refusal;
+        return claim.isEmpty() && !draft.exists(progress.partition())
+                ? Optional.of(Coordinator.unknown(progress.partition()))
+                : Optional.empty();
     }
 
     private static Optional<LogFailure> storeFirst(Draft draft, String groupId, Progress progress) {

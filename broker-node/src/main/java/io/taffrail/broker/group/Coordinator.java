@@ -42,6 +42,16 @@ public final class Coordinator {
             return Resets.reset(draft, reset);
         } else if (event instanceof Event.Delete delete) {
             return delete(draft, delete);
+        } else if (event instanceof Event.Transact transact) {
+            return Transactions.decide(draft, transact);
+        } else if (event instanceof Event.Resolve resolve) {
+            return Transactions.resolve(draft, resolve);
+        } else if (event instanceof Event.OpenWriter open) {
+            return Writers.open(draft, open);
+        } else if (event instanceof Event.CloseWriter close) {
+            return Writers.close(draft, close);
+        } else if (event instanceof Event.Marked marked) {
+            Transactions.marked(draft, marked);
         } else if (event instanceof Event.Opened opened) {
             Memberships.opened(draft, opened);
         } else if (event instanceof Event.Heard heard) {

@@ -131,6 +131,17 @@ final class Draft {
         List.copyOf(table.recorded(groupId)).forEach(partition -> delete(groupId, partition));
     }
 
+    void put(long writerId, WriterEntry writer) {
+        if (!table.writers().find(writerId).equals(Optional.of(writer))) {
+            write(new GroupRecord.OfWriter(writerId, Optional.of(writer)));
+        }
+    }
+
+    /** Deletes a writer. Writes a record even if there is none. */
+    void forgetWriter(long writerId) {
+        write(new GroupRecord.OfWriter(writerId, Optional.empty()));
+    }
+
     private void write(GroupRecord record) {
         table = table.apply(record);
         records.remove(record.key()); // so that the order is that of the last changes

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
@@ -80,6 +81,39 @@ public sealed interface Event {
 
     /** A client deletes a group. Answered with {@link Reply.Done} or {@link Reply.Refused}. */
     record Delete(String groupId, boolean validateOnly) implements Event {}
+
+    /** A client opens a writer. Answered with {@link Reply.Done} or {@link Reply.Refused}. */
+    record OpenWriter(long writerId, WriterTerms terms) implements Event {}
+
+    /** A client closes a writer. Answered with {@link Reply.Closed} or {@link Reply.Refused}. */
+    record CloseWriter(String groupId, long writerId, String cause) implements Event {}
+
+    /**
+     * A client commits a transaction. Answered with {@link Reply.Done} or {@link Reply.Refused}.
+     *
+     * @param digest hash of the client's request
+     * @param shares records that their leaders have confirmed (T3, T4)
+     * @param failure why the transaction must be aborted, unless it is committed already
+     */
+    record Transact(
+            String groupId,
+            long writerId,
+            int number,
+            String digest,
+            List<Share> shares,
+            List<Move> moves,
+            Optional<LogFailure> failure,
+            Optional<String> principal)
+            implements Event {}
+
+    /** A leader asks about its open transactions (T8). Answered with {@link Reply.Resolved}. */
+    record Resolve(List<Question> questions) implements Event {
+        /** Transaction that a partition has seen open for {@code ageMs}. */
+        public record Question(long writerId, int number, PartitionId partition, long ageMs) {}
+    }
+
+    /** Leaders have committed the markers of shares (T7). */
+    record Marked(List<WriterShare> shares) implements Event {}
 
     /** Time has passed. Must happen several times per second. */
     record Tick() implements Event {}

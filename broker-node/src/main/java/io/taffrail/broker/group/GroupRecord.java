@@ -5,7 +5,8 @@ import java.util.Optional;
 
 /**
  * Record of the coordinator's log. Its key is the group id, for {@link OfPartition} with the
- * partition. An empty value deletes the key. Only the last record of each key counts (G5).
+ * partition, and for {@link OfWriter} the id of the writer. An empty value deletes the key. Only
+ * the last record of each key counts (G5).
  */
 public sealed interface GroupRecord {
     String groupId();
@@ -14,6 +15,19 @@ public sealed interface GroupRecord {
 
     record OfPartition(String groupId, PartitionId partition, Optional<Claim> value)
             implements GroupRecord {}
+
+    record OfWriter(long writerId, Optional<WriterEntry> value) implements GroupRecord {
+        /** Returns the group, or an empty text if the record deletes the writer. */
+        @Override
+        public String groupId() {
+            return value.map(writer -> writer.terms().groupId()).orElse("");
+        }
+
+        @Override
+        public Object key() {
+            return writerId;
+        }
+    }
 
     /** Returns the key, for comparisons. */
     default Object key() {

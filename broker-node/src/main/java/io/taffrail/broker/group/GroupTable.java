@@ -2,6 +2,7 @@
 package io.taffrail.broker.group;
 
 import java.util.Collections;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -14,9 +15,11 @@ import org.pcollections.TreePMap;
  * normal operation and in replay (G5). Immutable.
  */
 public final class GroupTable {
-    public static final GroupTable EMPTY = new GroupTable(TreePMap.empty(), 0, 0);
+    public static final GroupTable EMPTY =
+            new GroupTable(TreePMap.empty(), WriterTable.EMPTY, 0, 0);
 
     private final PMap<String, Group> groups;
+    private final WriterTable writers;
     private final long highestGrant;
     private final long bytes;
 
@@ -28,7 +31,9 @@ public final class GroupTable {
         }
     }
 
-    private GroupTable(PMap<String, Group> groups, long highestGrant, long bytes) {
+    private GroupTable(
+            PMap<String, Group> groups, WriterTable writers, long highestGrant, long bytes) {
+        this.writers = writers;
         this.groups = groups;
         this.highestGrant = highestGrant;
         this.bytes = bytes;
@@ -36,6 +41,9 @@ public final class GroupTable {
 
     /** Returns the table after one more record. */
     public GroupTable apply(GroupRecord record) {
+        if (record instanceof GroupRecord.OfWriter writer) {
+            return new GroupTable(groups, writers.apply(writer), highestGrant, bytes);
+        }
         Group before = groups.getOrDefault(record.groupId(), Group.NONE);
         Group after;
         long growth;
@@ -59,6 +67,7 @@ public final class GroupTable {
                 after.isEmpty()
                         ? groups.minus(record.groupId())
                         : groups.plus(record.groupId(), after),
+                writers,
                 highest,
                 bytes + growth);
     }
@@ -73,7 +82,11 @@ public final class GroupTable {
 
     /** Returns an estimate of the heap that the table occupies. */
     public long bytes() {
-        return bytes;
+        return bytes + writers.bytes();
+    }
+
+    public WriterTable writers() {
+        return writers;
     }
 
     /**
@@ -111,11 +124,13 @@ public final class GroupTable {
     /** Compares the content, without the grants of deleted records. */
     @Override
     public boolean equals(Object other) {
-        return other instanceof GroupTable that && groups.equals(that.groups);
+        return other instanceof GroupTable that
+                && groups.equals(that.groups)
+                && writers.equals(that.writers);
     }
 
     @Override
     public int hashCode() {
-        return groups.hashCode();
+        return Objects.hash(groups, writers);
     }
 }

@@ -240,6 +240,7 @@ final class Memberships {
     /** Removes a member. Its partitions become free at their committed positions. */
     static void remove(Draft draft, String groupId, String memberId) {
         release(draft, groupId, memberId, Map.of());
+        Writers.closeOfMember(draft, groupId, memberId);
         Roster left = draft.roster(groupId).without(memberId).toShare(Share.NOW);
         if (left.members().isEmpty()) {
             draft.forget(groupId);

@@ -21,4 +21,10 @@ public sealed interface Reply {
 
     /** Position of each partition before the reset. */
     record Reset(Map<PartitionId, LogPosition> before) implements Reply {}
+
+    /** A writer is closed. Its transactions from {@code committedCount} on are aborted. */
+    record Closed(int committedCount) implements Reply {}
+
+    /** Shares of the transactions that are decided, without records if they are aborted. */
+    record Resolved(List<WriterShare> decided) implements Reply {}
 }

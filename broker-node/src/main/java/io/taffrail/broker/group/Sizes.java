@@ -20,7 +20,22 @@ final class Sizes {
     /** Name of a topic without its characters, with its entries in sets. */
     private static final int TOPIC = 128;
 
+    /** Writer with its digest and its entries in the indexes. */
+    private static final int WRITER = 1_024;
+
+    /** Share that waits for its marker. */
+    static final int SHARE = 128;
+
     private Sizes() {}
+
+    static long ofWriter(WriterEntry writer) {
+        WriterTerms terms = writer.terms();
+        return WRITER
+                + ofText(terms.groupId())
+                + ofText(terms.name())
+                + ofText(terms.memberId())
+                + (long) writer.unmarked().size() * SHARE;
+    }
 
     static long ofGroup(String groupId, List<String> knownTopics) {
         return GROUP + ofText(groupId) + ofTopics(knownTopics);

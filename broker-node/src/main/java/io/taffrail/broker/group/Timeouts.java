@@ -22,6 +22,7 @@ final class Timeouts {
             }
         }
         if (draft.takeCleanUp()) {
+            Writers.cleanUp(draft);
             List.copyOf(draft.table().groupIds()).forEach(groupId -> cleanUp(draft, groupId));
             List.copyOf(draft.groupsWithMembers()).forEach(groupId -> seekMissing(draft, groupId));
         }

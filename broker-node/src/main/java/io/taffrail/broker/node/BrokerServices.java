@@ -31,6 +31,7 @@ import io.taffrail.broker.replication.stream.ReplicaFeeds;
 import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.broker.trace.OtlpTraces;
 import io.taffrail.broker.trace.RequestTraces;
+import io.taffrail.broker.transaction.TransactionService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -82,6 +83,7 @@ final class BrokerServices implements AutoCloseable {
         definitions.add(
                 MethodDefinitions.service(LogServiceGrpc.getServiceDescriptor(), logMethods()));
         definitions.add(admin(progress, disk).service());
+        definitions.addAll(transactions().definitions());
         definitions.add(feeds().service());
         definitions.add(progress.service());
         definitions.add(
@@ -126,6 +128,22 @@ final class BrokerServices implements AutoCloseable {
     }
 
     /** Starts the export of traces, if it is configured. */
+    private TransactionService transactions() {
+        TransactionService service =
+                new TransactionService(
+                        new TransactionService.Environment(
+                                setting.brokerId(),
+                                links.cluster(),
+                                held.finder(),
+                                held.replicas()::leadersInTransactions,
+                                links.forwarding(),
+                                produce.transactions(),
+                                groups.writers(),
+                                setting.clock()));
+        held.upkeep().afterLeaders(service::tick);
+        return service;
+    }
+
     private RequestTraces traces() {
         TracesConfig config = setting.config().traces();
         if (config.endpoint().isEmpty()) {

@@ -2,268 +2,41 @@
 package io.taffrail.broker.produce;
 
 import com.google.rpc.Status;
-import io.grpc.Deadline;
-import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AppendResponse;
-import io.taffrail.api.v1.ProduceRequest;
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.forward.ForwardOutcome;
-import io.taffrail.broker.forward.ForwardedAck;
-import io.taffrail.broker.replication.AppendTicket;
-import io.taffrail.broker.replication.PartitionLeader;
-import io.taffrail.broker.replication.PartitionLookup;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
-import io.taffrail.broker.replication.PartitionQuery;
-import io.taffrail.broker.stream.StreamFailure;
-import io.taffrail.broker.trace.TraceContext;
-import io.taffrail.model.LogError;
-import io.taffrail.model.LogFailure;
-import io.taffrail.model.RefusedException;
-import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.model.cluster.TopicImage;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/**
- * Append call of a client. Appends to all partitions at the same time, and answers when the last of
- * them has acknowledged or failed.
- */
+/** Append call of a client. Answers when the last partition has acknowledged or failed. */
 final class AppendCall {
-    private static final Logger LOG = LoggerFactory.getLogger(AppendCall.class);
-
-    private final ProduceServices services;
-    private final OpenWrites writes;
+    private final ClusterView cluster;
+    private final ShareAppends appends;
     private final AppendTerms terms;
     private final UnaryAnswer<AppendResponse> answer;
-    private final Deadline deadline; // null if the client set none
-    private final TraceContext trace;
-    private final Executor executor;
-    private final long receivedNanos;
 
-    /**
-     * Creates a call that has just been received.
-     *
-     * @param deadline null if the client set none
-     * @param trace W3C trace context of the request
-     * @param executor runs work that takes longer for larger requests
-     */
     AppendCall(
-            ProduceServices services,
-            OpenWrites writes,
+            ClusterView cluster,
+            ShareAppends appends,
             AppendTerms terms,
-            UnaryAnswer<AppendResponse> answer,
-            Deadline deadline,
-            TraceContext trace,
-            Executor executor) {
-        this.services = services;
-        this.writes = writes;
+            UnaryAnswer<AppendResponse> answer) {
+        this.cluster = cluster;
+        this.appends = appends;
         this.terms = terms;
         this.answer = answer;
-        this.deadline = deadline;
-        this.trace = trace;
-        this.executor = executor;
-        this.receivedNanos = services.clock().nanoTime();
     }
 
-    void run(List<AppendShare> shares) {
-        List<CompletableFuture<ShareResult>> results = new ArrayList<>();
-        for (AppendShare share : shares) {
-            results.add(
-                    append(share, share.query())
-                            .exceptionally(AppendCall::failed)
-                            .thenApply(share::with));
-        }
-        var unused =
-                CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
-                        .thenRun(
-                                () ->
-                                        conclude(
-                                                results.stream()
-                                                        .map(CompletableFuture::join)
-                                                        .toList()))
-                        .exceptionally(
-                                thrown -> {
-                                    answer.reject(thrown);
-                                    return null;
-                                });
+    CompletableFuture<Void> run(List<AppendShare> shares) {
+        return appends.run(shares).thenAccept(this::conclude);
     }
-
-    private CompletableFuture<ShareOutcome> append(AppendShare share, PartitionQuery query) {
-        return answer.unlessCancelled(
-                        services.partitions().find(query), PartitionLookup.Failed::new)
-                .thenComposeAsync(lookup -> append(share, lookup), executor);
-    }
-
-    private CompletableFuture<ShareOutcome> append(AppendShare share, PartitionLookup lookup) {
-        if (lookup instanceof PartitionLookup.Failed failure) {
-            return failed(failure.failure());
-        }
-        if (answer.isCancelled() || isLate()) {
-            return failed(late());
-        }
-        PlainRecords records = share.of(terms, services.clock().wallMs());
-        try {
-            return lookup instanceof Elsewhere elsewhere
-                    ? forward(elsewhere, records)
-                    : append(share, ((PartitionLookup.Here) lookup).leader(), records);
-        } catch (RefusedException e) {
-            return failed(e.failure());
-        }
-    }
-
-    private CompletableFuture<ShareOutcome> append(
-            AppendShare share, PartitionLeader leader, PlainRecords records)
-            throws RefusedException {
-        List<ProducedBatch> batches = records.batches(leader.config().maxMessageBytes());
-        return writes.append(() -> append(leader, batches))
-                .orElseGet(() -> appendAtNextLeader(share, leader));
-    }
-
-    private CompletableFuture<ShareOutcome> append(
-            PartitionLeader leader, List<ProducedBatch> batches) {
-        return leader.submit(
-                        batches,
-                        terms.expectedBaseOffset(),
-                        terms.acks(),
-                        timeLeft(),
-                        () -> !answer.isCancelled())
-                .thenCompose(ticket -> onAppended(leader, batches, ticket));
-    }
-
-    private CompletableFuture<ShareOutcome> onAppended(
-            PartitionLeader leader, List<ProducedBatch> batches, AppendTicket ticket) {
-        services.traces().appended(trace, receivedNanos, leader.partition(), ticket);
-        if (ticket instanceof AppendTicket.Refused refused) {
-            return failed(locate(refused.failure()));
-        }
-        AppendTicket.Accepted accepted = (AppendTicket.Accepted) ticket;
-        return answer.unlessCancelled(accepted.acknowledged(), Optional::of)
-                .thenApply(
-                        failure ->
-                                failure.isPresent()
-                                        ? new ShareOutcome.Failed(
-                                                StatusTranslator.toStatus(failure.get()))
-                                        : ShareOutcome.Appended.of(
-                                                batches, accepted.results(), leader.leaderEpoch()));
-    }
-
-    /** Waits until the current leadership has ended, and then appends at the next leader. */
-    private CompletableFuture<ShareOutcome> appendAtNextLeader(
-            AppendShare share, PartitionLeader leader) {
-        CompletableFuture<Void> ended = new CompletableFuture<>();
-        Runnable look =
-                () -> {
-                    if (leader.ended().isPresent()) {
-                        ended.complete(null);
-                    }
-                };
-        Subscription subscription = leader.subscribe(look);
-        look.run(); // the leadership may have ended before the subscription
-        return ended.thenCompose(
-                none -> {
-                    subscription.close();
-                    return appendAfter(leader, leader.ended().orElseThrow(), share);
-                });
-    }
-
-    private CompletableFuture<ShareOutcome> appendAfter(
-            PartitionLeader former, LogFailure end, AppendShare share) {
-        String nextEpoch = end.metadata().get("leader_epoch");
-        if (nextEpoch == null) { // the leadership ended without an election
-            return failed(end);
-        }
-        PartitionQuery next =
-                new PartitionQuery(
-                        share.query().topic(),
-                        share.query().partition(),
-                        Optional.of(former.partition().topicId()),
-                        OptionalInt.of(Integer.parseInt(nextEpoch)));
-        return append(share, next);
-    }
-
-    // Forwarding
-
-    /**
-     * Forwards plain records. The leader builds the batches, because it knows the topic's size
-     * limit, and must recognise the timestamps that it filled in when it checks a retry (P23).
-     */
-    private CompletableFuture<ShareOutcome> forward(Elsewhere leader, PlainRecords records) {
-        int timeoutMs = (int) Math.min(Integer.MAX_VALUE, 1 + timeLeft().toMillis());
-        ProduceRequest.Builder request = records.toRequest();
-        request.getOpenBuilder().setAcks(terms.request().getAcks()).setTimeoutMs(timeoutMs);
-        terms.expectedBaseOffset().ifPresent(request::setExpectedBaseOffset);
-        CompletableFuture<ForwardOutcome<ForwardedAck>> sent =
-                services.forwarding().append(request.build(), trace, leader);
-        return answer.unlessCancelled(
-                        sent, why -> new ForwardOutcome.Failed<>(StatusTranslator.toStatus(why)))
-                .whenComplete((outcome, thrown) -> sent.cancel(false))
-                .thenApply(outcome -> outcome(outcome, records));
-    }
-
-    private static ShareOutcome outcome(
-            ForwardOutcome<ForwardedAck> outcome, PlainRecords records) {
-        if (outcome instanceof ForwardOutcome.Answered<ForwardedAck> answered) {
-            return ShareOutcome.Appended.of(records.count(), answered.answer());
-        }
-        Status why = ((ForwardOutcome.Failed<ForwardedAck>) outcome).why();
-        return new ShareOutcome.Failed(
-                StatusTranslator.fromStatus(why)
-                        .map(failure -> StatusTranslator.toStatus(records.locate(failure)))
-                        .orElse(why));
-    }
-
-    private boolean isLate() {
-        Duration left = timeLeft();
-        return left.isNegative() || left.isZero();
-    }
-
-    private Duration timeLeft() {
-        return deadline == null
-                ? SlotTerms.DEFAULT_TIMEOUT
-                : Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
-    }
-
-    /** Returns the outcome of a share that threw, because others may be stored. */
-    private static ShareOutcome failed(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
-        if (cause instanceof RejectedExecutionException) { // thrown before anything was appended
-            return new ShareOutcome.Failed(StatusTranslator.toStatus(StreamFailure.noWorker()));
-        }
-        return new ShareOutcome.Failed(StreamFailure.ofWrite(cause, "an Append call", LOG));
-    }
-
-    private static CompletableFuture<ShareOutcome> failed(LogFailure failure) {
-        return CompletableFuture.completedFuture(
-                new ShareOutcome.Failed(StatusTranslator.toStatus(failure)));
-    }
-
-    private static LogFailure late() {
-        return LogFailure.of(
-                LogError.NOT_COMMITTED_IN_TIME, "the call ended before its records were appended");
-    }
-
-    private static LogFailure locate(LogFailure failure) {
-        return failure.isInvalidArgument() ? failure.inField("records") : failure;
-    }
-
-    // The answer
 
     private void conclude(List<ShareResult> results) {
         if (results.stream().allMatch(ShareResult::isFailed)) {
             answer.reject(errorOfFirstRecord(results));
             return;
         }
-        results.forEach(this::observe);
+        results.forEach(appends::observe);
         AppendResponse.Builder response = AppendResponses.of(terms, results);
         terms.cursor()
                 .map(cursor -> response.getFailedCount() == 0 ? after(cursor, results) : cursor)
@@ -273,7 +46,7 @@ final class AppendCall {
     }
 
     private AppendCursor after(AppendCursor cursor, List<ShareResult> results) {
-        Optional<TopicImage> topic = services.cluster().image().topic(cursor.topicId());
+        Optional<TopicImage> topic = cluster.image().topic(cursor.topicId());
         return cursor.after(results, topic.map(known -> known.partitions().size()).orElse(0));
     }
 
@@ -284,15 +57,5 @@ final class AppendCall {
                         .findFirst()
                         .orElseThrow();
         return ((ShareOutcome.Failed) first.outcome()).why();
-    }
-
-    private void observe(ShareResult result) {
-        if (result.outcome() instanceof ShareOutcome.Failed failed) {
-            services.observer().failed(StatusTranslator.reason(failed.why()));
-        } else {
-            services.observer()
-                    .acknowledged(
-                            result.records().size(), services.clock().nanoTime() - receivedNanos);
-        }
     }
 }

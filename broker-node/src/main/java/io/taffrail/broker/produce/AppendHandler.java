@@ -60,11 +60,13 @@ final class AppendHandler {
         services.observer().received(bytes);
         boolean large = bytes >= services.limits().largeRequestBytes();
         Executor executor = large ? services.worker() : Runnable::run;
-        AppendCall call =
-                new AppendCall(services, writes, terms, answer, deadline, trace, executor);
+        ShareAppends appends =
+                new ShareAppends(
+                        services, writes, terms, answer.cancellation(), deadline, trace, executor);
+        AppendCall call = new AppendCall(services.cluster(), appends, terms, answer);
         var unused =
                 shares(terms, answer, executor)
-                        .thenAccept(call::run)
+                        .thenCompose(call::run)
                         .exceptionally(
                                 thrown -> {
                                     answer.reject(thrown);
@@ -87,10 +89,10 @@ final class AppendHandler {
         if (terms.cursor().isPresent()) {
             AppendCursor cursor = terms.cursor().get();
             PartitionQuery last = cursor.query(request.getTopic(), cursor.partitionCount() - 1);
-            return TopicLookup.find(services, last, answer)
+            return TopicLookup.find(services, last, answer.cancellation())
                     .thenApplyAsync(topic -> RecordRouter.route(topic, records, cursor), executor);
         }
-        return TopicLookup.find(services, request.getTopic(), answer)
+        return TopicLookup.find(services, request.getTopic(), answer.cancellation())
                 .thenApplyAsync(
                         topic -> RecordRouter.route(topic, records, keylessTurn.getAndIncrement()),
                         executor);

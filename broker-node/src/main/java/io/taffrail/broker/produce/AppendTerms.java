@@ -5,6 +5,7 @@ import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.model.Acks;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.WriterIds;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -43,7 +44,9 @@ record AppendTerms(AppendRequest request, Acks acks, Optional<AppendCursor> curs
     }
 
     private static void requireProducer(AppendRequest request) throws RefusedException {
-        requireNotNegative("producer_id", request.getProducerId());
+        if (!WriterIds.isWriter(request.getProducerId())) {
+            requireNotNegative("producer_id", request.getProducerId());
+        }
         requireNotNegative("producer_epoch", request.getProducerEpoch());
         requireNotNegative("base_sequence", request.getBaseSequence());
         if (request.getProducerId() == 0 && request.getProducerEpoch() != 0) {

@@ -5,6 +5,7 @@ import static io.taffrail.model.Invariants.check;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.hash.Hashing;
+import io.taffrail.model.batch.WriterIds;
 
 /**
  * Producer ids that name their principal, so that every broker can check them without a table.
@@ -27,14 +28,20 @@ final class BoundIds {
 
     static long bind(long number, String principal) {
         check(number <= NUMBER, "producer number %d has more than 40 bits", number);
-        long hash =
-                Hashing.sha256()
-                        .newHasher()
-                        .putLong(number)
-                        .putString(principal, UTF_8)
-                        .hash()
-                        .asLong();
-        return BOUND | (hash & HASH) | number;
+        return BOUND | (hash(number, principal) & HASH) | number;
+    }
+
+    static long bindWriter(int coordinator, long number, String principal) {
+        return WriterIds.of(coordinator, hash(number, principal), number);
+    }
+
+    private static long hash(long number, String principal) {
+        return Hashing.sha256()
+                .newHasher()
+                .putLong(number)
+                .putString(principal, UTF_8)
+                .hash()
+                .asLong();
     }
 
     static boolean isBound(long id) {
@@ -42,6 +49,9 @@ final class BoundIds {
     }
 
     static boolean belongsTo(long id, String principal) {
-        return id == bind(id & NUMBER, principal);
+        return id
+                == (WriterIds.isWriter(id)
+                        ? bindWriter(WriterIds.coordinatorOf(id), WriterIds.numberOf(id), principal)
+                        : bind(id & NUMBER, principal));
     }
 }

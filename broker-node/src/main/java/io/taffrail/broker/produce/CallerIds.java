@@ -3,9 +3,11 @@ package io.taffrail.broker.produce;
 
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.RecordBatch;
+import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.batch.WriterIds;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -21,9 +23,12 @@ final class CallerIds {
 
     private final CallRights caller;
     private final AllocatedIds allocated;
+    private final ClusterView cluster;
+    private long lastWriterId; // that has passed
     private long lastOwnId; // spares a stream the hash for each request
 
-    CallerIds(CallRights caller, AllocatedIds allocated) {
+    CallerIds(CallRights caller, AllocatedIds allocated, ClusterView cluster) {
+        this.cluster = cluster;
         this.caller = caller;
         this.allocated = allocated;
     }
@@ -35,6 +40,13 @@ final class CallerIds {
 
     /** Checks the ids of the slot that a request opens, and of its batches. */
     CompletableFuture<Optional<LogFailure>> refusal(ProduceRequest request) {
+        Optional<LogFailure> ofWriter = refusalOfWriter(request.getOpen().getProducerId());
+        for (int i = 0; i < request.getBatchesCount() && ofWriter.isEmpty(); i++) {
+            ofWriter = refusalOfWriter(request.getBatches(i).getProducerId());
+        }
+        if (ofWriter.isPresent()) {
+            return CompletableFuture.completedFuture(ofWriter);
+        }
         if (caller.principal().isEmpty()) {
             return ALLOWED;
         }
@@ -51,6 +63,9 @@ final class CallerIds {
      * controller is asked. Leaves negative ids to the checks of the request.
      */
     CompletableFuture<Optional<LogFailure>> refusal(long id) {
+        if (WriterIds.isWriter(id)) {
+            return CompletableFuture.completedFuture(refusalOfWriter(id));
+        }
         if (caller.principal().isEmpty() || unlessOwn(id) <= 0) {
             return ALLOWED;
         }
@@ -84,11 +99,38 @@ final class CallerIds {
         LogFailure why =
                 LogFailure.of(
                                 LogError.ACCESS_DENIED,
-                                "producer id %d was not given to %s; call InitProducer without an id"
-                                        .formatted(id, principal))
+                                WriterIds.isWriter(id)
+                                        ? "writer %s was not opened by %s; call OpenWriter"
+                                                .formatted(WriterIds.format(id), principal)
+                                        : "producer id %d was not given to %s; call InitProducer without an id"
+                                                .formatted(id, principal))
                         .with("principal", principal)
                         .with("producer_id", id);
         caller.onRefusal().accept(why);
         return why;
+    }
+
+    long writerIdFor(int coordinator, long number) {
+        return caller.principal()
+                .map(principal -> BoundIds.bindWriter(coordinator, number, principal))
+                .orElseGet(() -> WriterIds.of(coordinator, 0, number));
+    }
+
+    /** Returns why the caller may not use an id, if it is that of a writer. */
+    Optional<LogFailure> refusalOfWriter(long id) {
+        if (!WriterIds.isWriter(id) || id == lastWriterId) {
+            return Optional.empty();
+        }
+        Optional<LogFailure> refusal =
+                TransactionWrites.refusalOfLevel(cluster.image())
+                        .or(
+                                () ->
+                                        caller.principal()
+                                                .filter(
+                                                        principal ->
+                                                                !BoundIds.belongsTo(id, principal))
+                                                .map(principal -> deny(id)));
+        lastWriterId = refusal.isEmpty() ? id : 0;
+        return refusal;
     }
 }

@@ -94,7 +94,7 @@ final class InitProducerHandler {
         if (topic.isEmpty()) {
             return CompletableFuture.completedFuture(response);
         }
-        return TopicLookup.find(services, topic, answer)
+        return TopicLookup.find(services, topic, answer.cancellation())
                 .thenApply(
                         found -> response.setCursor(AppendCursor.first(id, epoch, found).encode()));
     }

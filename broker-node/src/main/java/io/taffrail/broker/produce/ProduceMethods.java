@@ -22,17 +22,17 @@ public final class ProduceMethods {
     private final AppendHandler append;
     private final InitProducerHandler initProducer;
     private final AllocatedIds allocated;
+    private final TransactionWrites transactions;
 
     public ProduceMethods(ProduceServices services) {
         this.services = services;
         this.allocated =
                 new AllocatedIds(services.controller(), services.timer(), services.clock());
         this.append = new AppendHandler(services, writes);
-        this.initProducer =
-                new InitProducerHandler(
-                        new ProducerIds(
-                                services.controller(), services.limits().producerIdTimeout()),
-                        services);
+        ProducerIds ids =
+                new ProducerIds(services.controller(), services.limits().producerIdTimeout());
+        this.initProducer = new InitProducerHandler(ids, services);
+        this.transactions = new TransactionWrites(services, writes, ids, this::callerIds);
     }
 
     public ServerMethodDefinition<?, ?> produce() {
@@ -54,7 +54,12 @@ public final class ProduceMethods {
     }
 
     private CallerIds callerIds() {
-        return new CallerIds(CallRights.current(), allocated);
+        return new CallerIds(CallRights.current(), allocated, services.cluster());
+    }
+
+    /** Returns what TransactionService needs of the writes. */
+    public TransactionWrites transactions() {
+        return transactions;
     }
 
     /**

@@ -8,6 +8,7 @@ import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.model.Acks;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.batch.WriterIds;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -38,7 +39,7 @@ record SlotTerms(ProduceOpen open, PartitionQuery query, Acks acks, Duration tim
         if (open.hasLeaderEpoch() && open.getLeaderEpoch() < 0) {
             throw RefusedException.invalidArgument("open.leader_epoch", "must not be negative");
         }
-        if (open.getProducerId() < 0) {
+        if (open.getProducerId() < 0 && !WriterIds.isWriter(open.getProducerId())) {
             throw RefusedException.invalidArgument("open.producer_id", "must not be negative");
         }
         if (open.getProducerEpoch() < 0) {

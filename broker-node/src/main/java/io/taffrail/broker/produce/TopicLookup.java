@@ -18,23 +18,23 @@ final class TopicLookup {
 
     /** Finds a topic by its name. Fails with a {@link RefusedException}. */
     static CompletableFuture<TopicImage> find(
-            ProduceServices services, String name, UnaryAnswer<?> answer) {
+            ProduceServices services, String name, Cancellation cancellation) {
         return find(
                 services,
                 new PartitionQuery(name, 0, Optional.empty(), OptionalInt.empty()),
-                answer);
+                cancellation);
     }
 
     /** Finds the topic that has a partition. Fails with a {@link RefusedException}. */
     static CompletableFuture<TopicImage> find(
-            ProduceServices services, PartitionQuery needed, UnaryAnswer<?> answer) {
+            ProduceServices services, PartitionQuery needed, Cancellation cancellation) {
         Optional<TopicImage> known = known(services, needed);
         if (known.isPresent()) {
             return CompletableFuture.completedFuture(known.get());
         }
         // Looking for a partition waits for newer metadata.
-        return answer.unlessCancelled(
-                        services.partitions().find(needed), PartitionLookup.Failed::new)
+        return cancellation
+                .unlessCancelled(services.partitions().find(needed), PartitionLookup.Failed::new)
                 .thenApply(lookup -> known(services, needed).orElseThrow(() -> unknown(lookup)));
     }
 

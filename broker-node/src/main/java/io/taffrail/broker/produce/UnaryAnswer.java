@@ -8,7 +8,6 @@ import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.connection.CallEnd;
 import io.taffrail.broker.stream.StreamFailure;
-import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.util.Optional;
@@ -16,7 +15,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,45 +24,27 @@ import org.slf4j.LoggerFactory;
  */
 final class UnaryAnswer<T> {
     private static final Logger LOG = LoggerFactory.getLogger(UnaryAnswer.class);
-    private static final LogFailure ABANDONED =
-            LogFailure.of(LogError.NOT_COMMITTED_IN_TIME, "the call was cancelled");
 
     private final ServerCall<?, T> call;
     private final ProduceObserver observer;
     private final AtomicBoolean given = new AtomicBoolean();
-    private final CompletableFuture<Void> cancelled = new CompletableFuture<>();
+    private final Cancellation cancellation;
 
     UnaryAnswer(ServerCall<?, T> call, ProduceObserver observer) {
         this.call = call;
         this.observer = observer;
+        this.cancellation = new Cancellation(call::isCancelled);
     }
 
-    /** Returns whether the client has cancelled the call. */
-    boolean isCancelled() {
-        return call.isCancelled();
-    }
-
-    void onCancel() {
-        cancelled.complete(null);
-    }
-
-    /**
-     * Returns a future that completes like {@code awaited}, or with {@code instead} when the client
-     * cancels. The request of a cancelled call counts in no limit, so nothing may keep waiting with
-     * it.
-     */
-    <V> CompletableFuture<V> unlessCancelled(
-            CompletableFuture<V> awaited, Function<LogFailure, V> instead) {
-        return awaited.isDone()
-                ? awaited
-                : awaited.applyToEither(
-                        cancelled.thenApply(none -> instead.apply(ABANDONED)), value -> value);
+    Cancellation cancellation() {
+        return cancellation;
     }
 
     /** Runs {@code handler} once a check has passed, or rejects the call with its refusal. */
     void afterCheck(CompletableFuture<Optional<LogFailure>> refusal, Runnable handler) {
         var unused =
-                unlessCancelled(refusal, Optional::of)
+                cancellation
+                        .unlessCancelled(refusal, Optional::of)
                         .thenAccept(
                                 why ->
                                         why.map(StatusTranslator::toStatus)

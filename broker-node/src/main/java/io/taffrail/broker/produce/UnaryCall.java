@@ -55,7 +55,7 @@ final class UnaryCall<Q, R> extends ServerCall.Listener<Inbound<Q>> {
 
     @Override
     public void onCancel() {
-        answer.onCancel();
+        answer.cancellation().onCancel();
     }
 
     private void handle(Inbound.Message<Q> message) {

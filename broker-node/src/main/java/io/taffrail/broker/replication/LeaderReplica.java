@@ -10,6 +10,7 @@ import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RecentEntries;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogFailure;
@@ -46,6 +47,7 @@ final class LeaderReplica implements PartitionLeader {
     private final LogQueues queues;
     private final LeaderProgress progress;
     private final PendingAppends appends;
+    private final LeaderShares shares;
     private final LogStartMoves logStarts;
     private final LeaderFollowers followers;
     private final ContradictionWatch contradictions;
@@ -78,6 +80,7 @@ final class LeaderReplica implements PartitionLeader {
                         log, epoch, progress, queues, environment.blocking(), logStarts::review);
         contradictions = new ContradictionWatch(environment, log, epoch, progress);
         appends = new PendingAppends(log, epoch, progress, clock, queues.writes(), followers::tell);
+        shares = new ReplicaShares(log, appends, this::wake);
         appends.onDurable(log.durableEndOffset());
     }
 
@@ -109,6 +112,23 @@ final class LeaderReplica implements PartitionLeader {
     @Override
     public OptionalLong highWatermark() {
         return progress.marks().reported();
+    }
+
+    @Override
+    public Optional<Visibility> visibility() {
+        OptionalLong highWatermark = highWatermark();
+        return highWatermark.isPresent()
+                ? Optional.of(log.visibility(highWatermark.getAsLong()))
+                : Optional.empty();
+    }
+
+    @Override
+    public LeaderShares shares() {
+        return shares;
+    }
+
+    boolean hasOpenTransactions() {
+        return log.hasOpenTransactions();
     }
 
     @Override
@@ -159,18 +179,23 @@ final class LeaderReplica implements PartitionLeader {
     }
 
     @Override
-    public LogReadResult read(long fromOffset, int maxBytes) throws IOException {
-        return log.read(fromOffset, progress.marks().highWatermark(), maxBytes);
+    public LogReadResult read(long fromOffset, long endOffset, int maxBytes) throws IOException {
+        return log.read(fromOffset, committedBelow(endOffset), maxBytes);
     }
 
     @Override
-    public Optional<RecentEntries> readRecent(long fromOffset, int maxBytes) {
-        return log.readRecent(fromOffset, progress.marks().highWatermark(), maxBytes);
+    public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
+        return log.readRecent(fromOffset, committedBelow(endOffset), maxBytes);
+    }
+
+    private long committedBelow(long endOffset) {
+        return Math.min(endOffset, progress.marks().highWatermark());
     }
 
     @Override
-    public Optional<TimedOffset> offsetOfTime(long timestampMs) throws IOException {
-        return log.offsetOfTime(timestampMs, progress.marks().highWatermark());
+    public Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible)
+            throws IOException {
+        return log.offsetOfTime(timestampMs, visible);
     }
 
     @Override

@@ -8,6 +8,7 @@ import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.RecentEntries;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
@@ -46,6 +47,12 @@ public interface PartitionLeader {
      */
     OptionalLong highWatermark();
 
+    /**
+     * Returns what readers of committed records may see, or empty while the high watermark is not
+     * known. It ends at the stable offset (T10).
+     */
+    Optional<Visibility> visibility();
+
     /** Returns the offset that the next record will get. */
     long logEndOffset();
 
@@ -76,6 +83,9 @@ public interface PartitionLeader {
     /** Returns the queues in which all work waits that may block on the log. */
     LogQueues queues();
 
+    /** Returns the shares that transactions have in this partition. */
+    LeaderShares shares();
+
     /** Returns the counters of this leadership. Readers add what they send to clients. */
     ClientTraffic traffic();
 
@@ -105,24 +115,29 @@ public interface PartitionLeader {
      * io.taffrail.logstore.PartitionLog#read}. Returns an empty slice between the high watermark
      * and the log end. May block on a disk whose pages are not in memory.
      */
-    LogReadResult read(long fromOffset, int maxBytes) throws IOException;
+    default LogReadResult read(long fromOffset, int maxBytes) throws IOException {
+        return read(fromOffset, Long.MAX_VALUE, maxBytes);
+    }
+
+    /** Reads as {@link #read(long, int)} does, but only entries below {@code endOffset}. */
+    LogReadResult read(long fromOffset, long endOffset, int maxBytes) throws IOException;
 
     /**
      * Reads committed entries from memory, without blocking: see {@link
      * io.taffrail.logstore.PartitionLog#readRecent}.
      */
-    default Optional<RecentEntries> readRecent(long fromOffset, int maxBytes) {
+    default Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
         return Optional.empty();
     }
 
     /**
-     * Returns the first committed record with at least the timestamp {@code timestampMs}. Reads the
+     * Returns the first visible record with at least the timestamp {@code timestampMs}. Reads the
      * disk.
      */
-    Optional<TimedOffset> offsetOfTime(long timestampMs) throws IOException;
+    Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible) throws IOException;
 
     /**
-     * Moves the log start to {@code beforeOffset}, or to the high watermark if it is empty.
+     * Moves the log start to {@code beforeOffset}, or to the stable offset if it is empty.
      * Completes with the log start once every replica that may be elected has it durably (P16).
      */
     CompletableFuture<DeleteOutcome> deleteRecords(OptionalLong beforeOffset);

@@ -3,8 +3,10 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
+import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.ProducedBatch;
@@ -79,6 +81,24 @@ final class PendingAppends {
                 log.checkAsLeader(
                         batches, epoch.number(), expectedBaseOffset, MAX_DECOMPRESSED_BYTES);
         return unwritten.add(() -> write(checked, acks, deadlineNanos), deadlineNanos, wanted);
+    }
+
+    /** Appends a marker, which is acknowledged once it is committed. */
+    CompletableFuture<AppendTicket> submitMarker(
+            TransactionId id, ConfirmedShare share, Duration timeout) {
+        long deadlineNanos = clock.nanoTime() + timeout.toNanos();
+        PartitionLog.CheckedAppend marker =
+                () -> List.of(log.appendMarker(id, share, epoch.number()));
+        return unwritten.add(
+                () -> write(marker, Acks.ALL, deadlineNanos), deadlineNanos, () -> true);
+    }
+
+    /**
+     * Completes once all records below {@code endOffset} are committed, or with the reason why that
+     * remains unknown.
+     */
+    CompletableFuture<Optional<LogFailure>> whenCommitted(long endOffset, Duration timeout) {
+        return committed.await(endOffset, clock.nanoTime() + timeout.toNanos());
     }
 
     private AppendTicket write(PartitionLog.CheckedAppend checked, Acks acks, long deadlineNanos) {

@@ -11,9 +11,13 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.TopicImage;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
@@ -30,6 +34,13 @@ final class ReplicaRoles {
     private final ReplicaEnvironment environment;
     private final AtomicLong subscriptions = new AtomicLong();
     private final Queue<LeaderReplica> busy = new ConcurrentLinkedQueue<>();
+
+    /**
+     * Leaders that had open transactions at a tick. So idle partitions are never searched for them.
+     */
+    private final Set<LeaderReplica> inTransactions =
+            Collections.synchronizedSet(new LinkedHashSet<>());
+
     private volatile MetadataImage image = MetadataImage.EMPTY;
     private volatile boolean handingOver;
 
@@ -60,7 +71,22 @@ final class ReplicaRoles {
      */
     void tickBusyLeaders() {
         for (int left = busy.size(); left > 0; left--) {
-            busy.remove().tick();
+            LeaderReplica leader = busy.remove();
+            leader.tick();
+            if (leader.hasOpenTransactions()) {
+                inTransactions.add(leader);
+            }
+        }
+    }
+
+    /**
+     * Returns the leaders with open transactions. One that has just got its first may be missing.
+     */
+    List<PartitionLeader> leadersInTransactions() {
+        synchronized (inTransactions) {
+            inTransactions.removeIf(
+                    leader -> leader.ended().isPresent() || !leader.hasOpenTransactions());
+            return List.copyOf(inTransactions);
         }
     }
 

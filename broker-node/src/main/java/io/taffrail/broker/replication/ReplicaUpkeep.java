@@ -62,6 +62,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
     private final Replicas replicas;
     private final RetentionClock retentionClock;
     private final List<ScheduledFuture<?>> tasks;
+    private volatile Runnable afterLeaders = () -> {};
 
     // Replicas that a thread works on. While it hangs, the thread that replaces it skips them.
     private final Set<LocalReplica> inNotes = ConcurrentHashMap.newKeySet();
@@ -89,7 +90,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
         this.retentionClock = retentionClock;
         this.tasks =
                 List.of(
-                        every(LEADERS_INTERVAL, timer, replicas::tickBusyLeaders),
+                        every(LEADERS_INTERVAL, timer, this::tickLeaders),
                         every(Duration.ofSeconds(1), timer, this::lookForTrouble),
                         every(
                                 HIGH_WATERMARK_INTERVAL,
@@ -122,6 +123,19 @@ public final class ReplicaUpkeep implements AutoCloseable {
                 };
         return executor.scheduleWithFixedDelay(
                 guarded, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Sets a quick task that runs after each tick of the leaders, when their open transactions are
+     * known.
+     */
+    public void afterLeaders(Runnable task) {
+        afterLeaders = task;
+    }
+
+    private void tickLeaders() {
+        replicas.tickBusyLeaders();
+        afterLeaders.run();
     }
 
     private void lookForTrouble() {

@@ -440,4 +440,9 @@ public final class Replicas {
     void tickBusyLeaders() {
         roles.tickBusyLeaders();
     }
+
+    /** Calls {@link ReplicaRoles#leadersInTransactions}. */
+    public List<PartitionLeader> leadersInTransactions() {
+        return roles.leadersInTransactions();
+    }
 }

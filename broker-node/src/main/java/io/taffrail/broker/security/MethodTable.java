@@ -22,6 +22,7 @@ import io.taffrail.api.internal.v1.PeerServiceGrpc;
 import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
+import io.taffrail.api.internal.v1.ShareServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.ConsumeOpen;
@@ -31,6 +32,10 @@ import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OffsetQuery;
+import io.taffrail.api.v1.TopicRecords;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.api.v1.TransactionShare;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
@@ -58,6 +63,7 @@ final class MethodTable {
     private MethodTable() {
         records();
         groups();
+        transactions();
         topics();
         cluster();
         others();
@@ -126,6 +132,47 @@ final class MethodTable {
                 : Optional.of(commit.toBuilder().clearPositions().addAllPositions(outside).build());
     }
 
+    private void transactions() {
+        query(TransactionServiceGrpc.getOpenWriterMethod(), q -> group(READ, q.getGroupId()));
+        add(
+                TransactionServiceGrpc.getTransactMethod(),
+                MethodTable::transact,
+                Optional.of(q -> fromOutside(asCommit((TransactRequest) q))),
+                Optional.of(Throttle.Rate.BYTES_IN));
+        query(
+                TransactionServiceGrpc.getCloseWriterMethod(),
+                q -> group(READ, q.getWriter().getGroupId()));
+        query( // and its handler filters the transactions
+                TransactionServiceGrpc.getListTransactionsMethod(),
+                q -> q.getGroupId().isEmpty() ? List.of() : group(DESCRIBE, q.getGroupId()));
+        query(
+                TransactionServiceGrpc.getDescribeWritersMethod(),
+                q -> group(DESCRIBE, q.getGroupId()));
+        change(
+                TransactionServiceGrpc.getAbortTransactionMethod(),
+                q ->
+                        q.hasForce()
+                                ? List.of(Permission.onCluster(ADMIN))
+                                : group(ALTER, q.getWriter().getGroupId()));
+    }
+
+    private static List<Permission> transact(TransactRequest request, MetadataImage image) {
+        Stream<String> written =
+                Stream.concat(
+                        request.getRecordsList().stream().map(TopicRecords::getTopic),
+                        request.getSharesList().stream().map(TransactionShare::getTopic));
+        return both(
+                group(READ, request.getWriter().getGroupId()),
+                both(each(WRITE, written), positions(request.getPositionsList(), image)));
+    }
+
+    private static CommitRequest asCommit(TransactRequest request) {
+        return CommitRequest.newBuilder()
+                .setGroupId(request.getWriter().getGroupId())
+                .addAllPositions(request.getPositionsList())
+                .build();
+    }
+
     private void topics() {
         change(AdminServiceGrpc.getCreateTopicMethod(), q -> topic(CREATE, q.getTopic()));
         change(AdminServiceGrpc.getDeleteTopicMethod(), q -> topic(DELETE, q.getTopic()));
@@ -187,7 +234,8 @@ final class MethodTable {
                         PeerServiceGrpc.getServiceDescriptor(),
                         ProgressServiceGrpc.getServiceDescriptor(),
                         QuorumServiceGrpc.getServiceDescriptor(),
-                        ReplicaServiceGrpc.getServiceDescriptor())
+                        ReplicaServiceGrpc.getServiceDescriptor(),
+                        ShareServiceGrpc.getServiceDescriptor())
                 .forEach(method -> entries.put(method.getFullMethodName(), nodesOnly));
     }
 

@@ -5,11 +5,13 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.AppendTicket;
 import io.taffrail.broker.replication.ClientTraffic;
+import io.taffrail.broker.replication.LeaderShares;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
@@ -145,12 +147,22 @@ final class FakeLeader implements PartitionLeader {
     }
 
     @Override
-    public LogReadResult read(long fromOffset, int maxBytes) {
+    public LogReadResult read(long fromOffset, long endOffset, int maxBytes) {
         throw notHere();
     }
 
     @Override
-    public Optional<TimedOffset> offsetOfTime(long timestampMs) {
+    public Optional<Visibility> visibility() {
+        return highWatermark().stream().mapToObj(Visibility::allBelow).findFirst();
+    }
+
+    @Override
+    public LeaderShares shares() {
+        throw notHere();
+    }
+
+    @Override
+    public Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible) {
         throw notHere();
     }
 

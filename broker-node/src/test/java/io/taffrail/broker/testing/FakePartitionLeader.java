@@ -5,6 +5,7 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.AppendTicket;
 import io.taffrail.broker.replication.ClientTraffic;
+import io.taffrail.broker.replication.LeaderShares;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.AppendResult;
@@ -16,6 +17,7 @@ import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.files.NioFileSystem;
+import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
@@ -345,19 +347,31 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     }
 
     @Override
-    public LogReadResult read(long fromOffset, int maxBytes) throws IOException {
+    public LogReadResult read(long fromOffset, long endOffset, int maxBytes) throws IOException {
         Error error = readError.getAndSet(null);
         if (error != null) {
             throw error;
         }
-        LogReadResult found = log.read(fromOffset, log.highWatermark(), maxBytes);
+        LogReadResult found =
+                log.read(fromOffset, Math.min(endOffset, log.highWatermark()), maxBytes);
         afterEachRead.run();
         return found;
     }
 
     @Override
-    public Optional<TimedOffset> offsetOfTime(long timestampMs) throws IOException {
-        return log.offsetOfTime(timestampMs, log.highWatermark());
+    public Optional<Visibility> visibility() {
+        return highWatermark().stream().mapToObj(log::visibility).findFirst();
+    }
+
+    @Override
+    public LeaderShares shares() {
+        throw new UnsupportedOperationException("tests of transactions use real replicas");
+    }
+
+    @Override
+    public Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible)
+            throws IOException {
+        return log.offsetOfTime(timestampMs, visible);
     }
 
     @Override

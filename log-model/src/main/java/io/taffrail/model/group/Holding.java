@@ -22,6 +22,8 @@ final class Holding {
     private LogPosition delivered; // the furthest one; next is lower after a seek
     private Optional<GrantedPosition> processed;
     private Optional<GrantedPosition> committed;
+    private Optional<LogPosition> gapEnd =
+            Optional.empty(); // of offsets without records after next
     private long releasedMs;
 
     private Holding(GrantedPosition start, boolean isCommitted) {
@@ -72,6 +74,7 @@ final class Holding {
 
     void delivered(LogPosition to) {
         next = to;
+        gapEnd = Optional.empty();
         if (to.isAfter(delivered)) {
             delivered = to;
         }
@@ -87,6 +90,28 @@ final class Holding {
         boolean isNewer = processed.isEmpty() || !processed.get().position().isAfter(to.position());
         if (isNewer && !to.position().isAfter(delivered)) {
             processed = Optional.of(to);
+            passGap();
+        }
+    }
+
+    /** Notes that there is no record between the delivered ones and {@code to}. */
+    void gapUntil(LogPosition to) {
+        gapEnd = Optional.of(to);
+        passGap();
+    }
+
+    /**
+     * Counts the gap as processed once all records before it are. Keeps the application's metadata.
+     */
+    private void passGap() {
+        if (gapEnd.isPresent() && stage == Stage.OWNED && isFinished()) {
+            LogPosition to = gapEnd.get();
+            delivered(to);
+            processed =
+                    processed.map(
+                            done ->
+                                    new GrantedPosition(
+                                            done.partition(), done.grant(), to, done.metadata()));
         }
     }
 

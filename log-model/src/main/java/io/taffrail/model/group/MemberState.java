@@ -154,6 +154,13 @@ public final class MemberState {
     }
 
     /**
+     * Stops processing all partitions, as {@link #finishAt} does with their processed positions.
+     */
+    public void finishAll() {
+        holdings.values().forEach(holding -> holding.processed().ifPresent(this::finishAt));
+    }
+
+    /**
      * Counts offsets without records as processed, if all delivered records are. Never moves back.
      *
      * @param to position of the reader; the log has no record between the delivered ones and it
@@ -170,6 +177,14 @@ public final class MemberState {
             seek(to);
         }
         return moves;
+    }
+
+    /**
+     * Notes that the log has no record between the delivered ones and a position, as at the end of
+     * a transaction. The position counts as processed once those records are.
+     */
+    public void gapUntil(GrantedPosition to) {
+        owned(to).ifPresent(holding -> holding.gapUntil(to.position()));
     }
 
     /** Returns the partitions that the member may process, each with its next position. */

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import com.google.rpc.Status;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.DecideTransaction;
+import io.taffrail.api.internal.v1.OpenShare;
+import io.taffrail.api.internal.v1.OpenShares;
+import io.taffrail.api.internal.v1.WriterRequest;
+import io.taffrail.api.internal.v1.WriterResponse;
+import io.taffrail.api.v1.DescribeWritersResponse;
+import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.api.v1.WriterDescription;
+import io.taffrail.broker.coordinator.CommitChecks.Checked;
+import io.taffrail.broker.group.Event;
+import io.taffrail.broker.group.Move;
+import io.taffrail.broker.group.Reply;
+import io.taffrail.broker.group.Share;
+import io.taffrail.broker.group.WriterEntry;
+import io.taffrail.broker.group.WriterTable;
+import io.taffrail.broker.group.WriterTerms;
+import io.taffrail.broker.share.ShareTranslator;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/** Answers of one coordinator to requests about writers and their transactions. Thread-safe. */
+final class WriterAnswers {
+    private static final int USUAL_TIMEOUT_MS = 10_000;
+    private static final int MAX_DESCRIBED = 1_000;
+    private static final Comparator<WriterEntry> OPEN_AND_RECENT_FIRST =
+            Comparator.comparing(WriterEntry::isOpen)
+                    .thenComparingLong(WriterEntry::usedTimeMs)
+                    .reversed();
+
+    private final GroupCoordinator coordinator;
+    private final CommitChecks checks;
+
+    WriterAnswers(GroupCoordinator coordinator, CommitChecks checks) {
+        this.coordinator = coordinator;
+        this.checks = checks;
+    }
+
+    CompletableFuture<WriterResponse> answer(WriterRequest request, Optional<String> principal) {
+        Writer writer = request.getWriter();
+        return switch (request.getRequestCase()) {
+            case OPEN ->
+                    ask(new Event.OpenWriter(writer.getProducerId(), terms(request.getOpen())));
+            case DECIDE ->
+                    checks.check(request.getDecide().getPositionsList())
+                            .thenCompose(
+                                    checked ->
+                                            decide(
+                                                    writer,
+                                                    request.getDecide(),
+                                                    checked,
+                                                    principal));
+            case CLOSE ->
+                    ask(
+                            new Event.CloseWriter(
+                                    writer.getGroupId(),
+                                    writer.getProducerId(),
+                                    request.getClose()));
+            case RESOLVE ->
+                    ask(
+                            new Event.Resolve(
+                                    request.getResolve().getSharesList().stream()
+                                            .map(WriterAnswers::question)
+                                            .toList()));
+            case DESCRIBE ->
+                    coordinator.read(
+                            state ->
+                                    describe(
+                                            state.table().writers(),
+                                            request.getDescribe().getGroupId()));
+            case GROUPS_OF ->
+                    coordinator.read(
+                            state -> groupsOf(state.table().writers(), request.getGroupsOf()));
+            case REQUEST_NOT_SET ->
+                    CoordinatorAnswers.fail(
+                            LogFailure.invalidArgument(
+                                    "request", "this broker does not know the request"));
+        };
+    }
+
+    private CompletableFuture<WriterResponse> ask(Event event) {
+        return coordinator
+                .ask(event)
+                .thenCompose(CoordinatorAnswers::orFail)
+                .thenApply(WriterAnswers::response);
+    }
+
+    private static WriterResponse response(Reply reply) {
+        WriterResponse.Builder response = WriterResponse.newBuilder();
+        if (reply instanceof Reply.Closed closed) {
+            response.setCommittedCount(closed.committedCount());
+        } else if (reply instanceof Reply.Resolved resolved) {
+            resolved.decided()
+                    .forEach(
+                            each ->
+                                    response.addDecidedBuilder()
+                                            .setProducerId(each.writerId())
+                                            .setShare(ShareTranslator.toProto(each.share())));
+        }
+        return response.build();
+    }
+
+    private static WriterTerms terms(OpenWriterRequest open) {
+        return new WriterTerms(
+                open.getGroupId(),
+                open.getName(),
+                open.getReplaces(),
+                open.getMemberId(),
+                open.getTimeoutMs() == 0 ? USUAL_TIMEOUT_MS : open.getTimeoutMs());
+    }
+
+    private static Event.Resolve.Question question(OpenShare open) {
+        Share share = ShareTranslator.toModel(open.getShare());
+        return new Event.Resolve.Question(
+                open.getProducerId(), share.number(), share.partition(), open.getAgeMs());
+    }
+
+    private CompletableFuture<WriterResponse> decide(
+            Writer writer,
+            DecideTransaction request,
+            List<Checked> checked,
+            Optional<String> principal) {
+        Optional<LogFailure> failure =
+                request.hasFailure()
+                        ? Optional.of(failureOf(request.getFailure()))
+                        : Optional.empty();
+        List<Move> moves = new ArrayList<>();
+        for (int i = 0; i < checked.size(); i++) {
+            GroupPosition sent = request.getPositions(i);
+            if (checked.get(i) instanceof Checked.Passed passed) {
+                moves.add(
+                        new Move(
+                                passed.progress(),
+                                sent.getFromOffset(),
+                                Math.max(sent.getFromOffset(), sent.getGapEndOffset())));
+                continue;
+            }
+            LogFailure why = ((Checked.Refused) checked.get(i)).why();
+            if (why.error().retriable()) {
+                return CoordinatorAnswers.fail(why);
+            }
+            failure = failure.or(() -> Optional.of(why));
+        }
+        List<Share> shares =
+                request.getSharesList().stream().map(ShareTranslator::toModel).toList();
+        return ask(
+                new Event.Transact(
+                        writer.getGroupId(),
+                        writer.getProducerId(),
+                        request.getNumber(),
+                        request.getDigest(),
+                        shares,
+                        moves,
+                        failure,
+                        principal));
+    }
+
+    private static LogFailure failureOf(Status status) {
+        return StatusTranslator.fromStatus(status)
+                .orElseGet(() -> LogFailure.of(LogError.INVALID_ARGUMENT, status.getMessage()));
+    }
+
+    private static WriterResponse describe(WriterTable writers, String groupId) {
+        Set<Long> ids = writers.ofGroup(groupId);
+        DescribeWritersResponse.Builder described =
+                DescribeWritersResponse.newBuilder().setTruncated(ids.size() > MAX_DESCRIBED);
+        ids.stream()
+                .map(id -> Map.entry(id, writers.find(id).orElseThrow()))
+                .sorted(Map.Entry.comparingByValue(OPEN_AND_RECENT_FIRST))
+                .limit(MAX_DESCRIBED)
+                .forEach(each -> described.addWriters(describe(each.getKey(), each.getValue())));
+        return WriterResponse.newBuilder().setDescribed(described).build();
+    }
+
+    private static WriterDescription describe(long id, WriterEntry writer) {
+        return WriterDescription.newBuilder()
+                .setWriter(identity(id, writer))
+                .setName(writer.terms().name())
+                .setMemberId(writer.terms().memberId())
+                .setTimeoutMs(writer.terms().timeoutMs())
+                .setCommittedCount(writer.committedCount())
+                .setClosedCause(writer.closedCause().orElse(""))
+                .setUsedTimeMs(writer.usedTimeMs())
+                .setUnmarkedCount(writer.unmarked().size())
+                .build();
+    }
+
+    private static WriterResponse groupsOf(WriterTable writers, OpenShares shares) {
+        WriterResponse.Builder response = WriterResponse.newBuilder();
+        for (OpenShare share : shares.getSharesList()) {
+            writers.find(share.getProducerId())
+                    .ifPresent(
+                            writer -> response.addWriters(identity(share.getProducerId(), writer)));
+        }
+        return response.build();
+    }
+
+    private static Writer identity(long id, WriterEntry writer) {
+        return Writer.newBuilder().setGroupId(writer.terms().groupId()).setProducerId(id).build();
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Stored state of a writer. An abort closes it, so a counter and a cause hold all its outcomes.
+ *
+ * @param committedCount number of committed transactions, which is the number of the next one
+ * @param digest hash of the request that committed last (T4)
+ * @param closedCause why it commits nothing more, or empty while it is open
+ * @param usedTimeMs time at which it was opened, last committed, or was closed
+ * @param unmarked committed shares whose markers are not confirmed yet (T7)
+ */
+public record WriterEntry(
+        WriterTerms terms,
+        int committedCount,
+        String digest,
+        Optional<String> closedCause,
+        long usedTimeMs,
+        List<Share> unmarked,
+        UnknownFields unknown) {
+
+    static WriterEntry opened(WriterTerms terms, long nowMs) {
+        return new WriterEntry(
+                terms, 0, "", Optional.empty(), nowMs, List.of(), UnknownFields.NONE);
+    }
+
+    public boolean isOpen() {
+        return closedCause.isEmpty();
+    }
+
+    /** Returns whether no client or partition needs more than "unknown" as an answer (T9). */
+    boolean mayBeForgotten() {
+        return !isOpen() && unmarked.isEmpty();
+    }
+
+    WriterEntry closed(String cause, long nowMs) {
+        return isOpen()
+                ? new WriterEntry(
+                        terms, committedCount, digest, Optional.of(cause), nowMs, unmarked, unknown)
+                : this;
+    }
+
+    WriterEntry withoutName() {
+        return new WriterEntry(
+                terms.withoutName(),
+                committedCount,
+                digest,
+                closedCause,
+                usedTimeMs,
+                unmarked,
+                unknown);
+    }
+
+    WriterEntry committed(String requestDigest, List<Share> shares, long nowMs) {
+        List<Share> all = Stream.concat(unmarked.stream(), shares.stream()).toList();
+        return new WriterEntry(
+                terms, committedCount + 1, requestDigest, closedCause, nowMs, all, unknown);
+    }
+
+    WriterEntry without(Predicate<Share> marked) {
+        List<Share> left = unmarked.stream().filter(marked.negate()).toList();
+        return new WriterEntry(
+                terms, committedCount, digest, closedCause, usedTimeMs, left, unknown);
+    }
+}

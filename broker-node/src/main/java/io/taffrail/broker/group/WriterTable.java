@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.pcollections.HashTreePMap;
+import org.pcollections.PMap;
+import org.pcollections.PSet;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+
+/** Writers in the coordinator's log: the last value of each. Immutable. */
+public final class WriterTable {
+    static final WriterTable EMPTY = new WriterTable(TreePMap.empty(), HashTreePMap.empty(), 0);
+
+    private final PMap<Long, WriterEntry> byId;
+    private final PMap<Index, PSet<Long>> indexes;
+    private final long bytes;
+
+    /** Key under which writers are found: a group, alone or with a name or a member. */
+    private record Index(String groupId, String name, String memberId) {}
+
+    private WriterTable(PMap<Long, WriterEntry> byId, PMap<Index, PSet<Long>> indexes, long bytes) {
+        this.byId = byId;
+        this.indexes = indexes;
+        this.bytes = bytes;
+    }
+
+    WriterTable apply(GroupRecord.OfWriter record) {
+        long id = record.writerId();
+        Optional<WriterEntry> before = find(id);
+        Optional<WriterEntry> after = record.value();
+        List<Index> from = before.map(WriterTable::indexesOf).orElse(List.of());
+        List<Index> to = after.map(WriterTable::indexesOf).orElse(List.of());
+        return new WriterTable(
+                after.isPresent() ? byId.plus(id, after.get()) : byId.minus(id),
+                from.equals(to) ? indexes : moved(id, from, to),
+                bytes
+                        + after.map(Sizes::ofWriter).orElse(0L)
+                        - before.map(Sizes::ofWriter).orElse(0L));
+    }
+
+    private static List<Index> indexesOf(WriterEntry writer) {
+        WriterTerms terms = writer.terms();
+        return Stream.of(
+                        new Index(terms.groupId(), "", ""),
+                        new Index(terms.groupId(), terms.name(), ""),
+                        new Index(terms.groupId(), "", writer.isOpen() ? terms.memberId() : ""))
+                .distinct()
+                .toList();
+    }
+
+    private PMap<Index, PSet<Long>> moved(long id, List<Index> from, List<Index> to) {
+        PMap<Index, PSet<Long>> changed = indexes;
+        for (Index index : from) {
+            PSet<Long> left = changed.get(index).minus(id);
+            changed = left.isEmpty() ? changed.minus(index) : changed.plus(index, left);
+        }
+        for (Index index : to) {
+            changed = changed.plus(index, changed.getOrDefault(index, TreePSet.empty()).plus(id));
+        }
+        return changed;
+    }
+
+    public Optional<WriterEntry> find(long writerId) {
+        return Optional.ofNullable(byId.get(writerId));
+    }
+
+    /** Returns a writer, unless it belongs to another group. */
+    Optional<WriterEntry> find(String groupId, long writerId) {
+        return find(writerId).filter(writer -> writer.terms().groupId().equals(groupId));
+    }
+
+    /** Returns all writers by their ids, in ascending order. */
+    public Map<Long, WriterEntry> all() {
+        return Collections.unmodifiableMap(byId);
+    }
+
+    public Set<Long> ofGroup(String groupId) {
+        return ids(new Index(groupId, "", ""));
+    }
+
+    /** Returns the writer that holds a name. */
+    Optional<Long> named(String groupId, String name) {
+        return name.isEmpty()
+                ? Optional.empty()
+                : ids(new Index(groupId, name, "")).stream().findFirst();
+    }
+
+    /** Returns the open writers of a member. */
+    Set<Long> ofMember(String groupId, String memberId) {
+        return memberId.isEmpty() ? Set.of() : ids(new Index(groupId, "", memberId));
+    }
+
+    private Set<Long> ids(Index index) {
+        return indexes.getOrDefault(index, TreePSet.empty());
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof WriterTable that && byId.equals(that.byId);
+    }
+
+    @Override
+    public int hashCode() {
+        return byId.hashCode();
+    }
+}

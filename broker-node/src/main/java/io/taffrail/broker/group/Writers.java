@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.batch.WriterIds;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Decisions that open, close and forget writers (T2, T9). */
+final class Writers {
+    /** Maximum number of writers in a group, open or closed. */
+    static final int MAX_IN_GROUP = 10_000;
+
+    static final long FORGET_AFTER_MS = Duration.ofHours(1).toMillis();
+    static final long IDLE_AFTER_MS = Duration.ofDays(7).toMillis();
+
+    private Writers() {}
+
+    static Reply open(Draft draft, Event.OpenWriter event) {
+        WriterTerms terms = event.terms();
+        if (draft.table().writers().find(event.writerId()).isPresent()) {
+            return new Reply.Done(); // the message was repeated
+        }
+        WriterEntry opened = WriterEntry.opened(terms, draft.now().wallMs());
+        Optional<LogFailure> refusal =
+                Coordinator.unusable(draft, terms.groupId())
+                        .or(() -> fenced(draft, terms))
+                        .or(() -> makeRoom(draft, opened));
+        if (refusal.isPresent()) {
+            return new Reply.Refused(refusal.get());
+        }
+        if (draft.table().writers().find(terms.groupId(), terms.replaces()).isPresent()) {
+            close(draft, terms.replaces(), "REPLACED");
+        }
+        draft.table()
+                .writers()
+                .named(terms.groupId(), terms.name())
+                .ifPresent(
+                        holder ->
+                                draft.put(
+                                        holder,
+                                        entry(draft, holder)
+                                                .closed("REPLACED", draft.now().wallMs())
+                                                .withoutName()));
+        draft.put(event.writerId(), opened);
+        return new Reply.Done();
+    }
+
+    /**
+     * Refuses a process that reopens after another one has taken its name. The holder may also be
+     * from an earlier attempt of this call, whose answer was lost.
+     */
+    private static Optional<LogFailure> fenced(Draft draft, WriterTerms terms) {
+        return draft.table()
+                .writers()
+                .named(terms.groupId(), terms.name())
+                .filter(
+                        holder ->
+                                terms.replaces() != 0
+                                        && terms.replaces() != holder
+                                        && terms.replaces()
+                                                != entry(draft, holder).terms().replaces())
+                .map(
+                        holder ->
+                                LogFailure.of(
+                                        LogError.PRODUCER_FENCED,
+                                        "another instance has taken the writer's name: stop this one"));
+    }
+
+    /** Forgets the oldest closed writer if the group is full. Returns why there is no room. */
+    private static Optional<LogFailure> makeRoom(Draft draft, WriterEntry opened) {
+        String groupId = opened.terms().groupId();
+        if (refusalOfGrowth(draft, opened).isPresent()) {
+            draft.table().writers().ofGroup(groupId).stream()
+                    .filter(id -> entry(draft, id).mayBeForgotten())
+                    .min(Comparator.comparingLong(id -> entry(draft, id).usedTimeMs()))
+                    .ifPresent(draft::forgetWriter);
+        }
+        return refusalOfGrowth(draft, opened);
+    }
+
+    private static Optional<LogFailure> refusalOfGrowth(Draft draft, WriterEntry opened) {
+        String groupId = opened.terms().groupId();
+        return draft.table().writers().ofGroup(groupId).size() >= MAX_IN_GROUP
+                ? Optional.of(
+                        LogFailure.of(
+                                LogError.OVERLOADED,
+                                "group %s has %d open writers: use each for many transactions, and close it"
+                                        .formatted(groupId, MAX_IN_GROUP)))
+                : Growth.ofStored(draft, groupId, Sizes.ofWriter(opened));
+    }
+
+    static Reply close(Draft draft, Event.CloseWriter event) {
+        Optional<WriterEntry> writer =
+                draft.table().writers().find(event.groupId(), event.writerId());
+        if (writer.isEmpty()) {
+            return unknown(draft, event.groupId(), event.writerId());
+        }
+        close(draft, event.writerId(), event.cause());
+        return new Reply.Closed(writer.get().committedCount());
+    }
+
+    static void close(Draft draft, long writerId, String cause) {
+        draft.put(writerId, entry(draft, writerId).closed(cause, draft.now().wallMs()));
+    }
+
+    /** Closes the writers of a member that was removed, so that readers need not wait for them. */
+    static void closeOfMember(Draft draft, String groupId, String memberId) {
+        draft.table()
+                .writers()
+                .ofMember(groupId, memberId)
+                .forEach(id -> close(draft, id, "MEMBER_REMOVED"));
+    }
+
+    /** Returns the answer about a writer that the group lacks. It must not say "aborted" (T9). */
+    static Reply unknown(Draft draft, String groupId, long writerId) {
+        if (draft.table().writers().find(writerId).isEmpty()) {
+            draft.forgetWriter(writerId); // a former coordinator cannot commit this
+        }
+        return new Reply.Refused(
+                LogFailure.of(
+                        LogError.UNKNOWN_PRODUCER,
+                        "group %s has no writer %s; closed ones are forgotten after an hour"
+                                .formatted(groupId, WriterIds.format(writerId))));
+    }
+
+    static void cleanUp(Draft draft) {
+        OptionalLong wallMs = draft.now().soundWallMs();
+        if (wallMs.isEmpty()) {
+            return;
+        }
+        draft.table()
+                .writers()
+                .all()
+                .forEach(
+                        (id, writer) -> {
+                            long unusedMs = wallMs.getAsLong() - writer.usedTimeMs();
+                            if (writer.isOpen() && unusedMs > IDLE_AFTER_MS) {
+                                close(draft, id, "IDLE");
+                            } else if (writer.mayBeForgotten() && unusedMs > FORGET_AFTER_MS) {
+                                draft.forgetWriter(id);
+                            }
+                        });
+    }
+
+    private static WriterEntry entry(Draft draft, long writerId) {
+        return draft.table().writers().find(writerId).orElseThrow();
+    }
+}

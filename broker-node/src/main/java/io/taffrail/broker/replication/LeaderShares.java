@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication;
+
+import io.taffrail.logstore.transaction.TransactionId;
+import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.model.ConfirmedShare;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Shares of transactions in a partition that this broker leads. Thread-safe; never blocks. */
+public interface LeaderShares {
+
+    /** Returns the transactions that have batches here and no marker, the oldest first. */
+    List<UndecidedShare> open();
+
+    Optional<UndecidedShare> find(TransactionId id);
+
+    /**
+     * Completes with the batches of a transaction once they are committed, if they hold exactly
+     * {@code recordCount} records (T3). Otherwise fails with a {@link RefusedException}.
+     */
+    CompletableFuture<UndecidedShare> confirm(TransactionId id, int recordCount, Duration timeout);
+
+    /**
+     * Appends a marker, and completes once it is committed (T7). Otherwise fails with a {@link
+     * RefusedException}.
+     */
+    CompletableFuture<Void> mark(TransactionId id, ConfirmedShare share, Duration timeout);
+}

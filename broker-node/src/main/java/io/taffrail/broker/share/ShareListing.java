@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.share;
+
+import com.google.common.collect.Comparators;
+import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.internal.v1.ShareServiceGrpc;
+import io.taffrail.api.v1.ListTransactionsRequest;
+import io.taffrail.api.v1.ListTransactionsResponse;
+import io.taffrail.api.v1.OpenTransaction;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.broker.admin.MethodDefinitions;
+import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.stream.AllOf;
+import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.model.Clock;
+import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.BrokerEntry;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/** Open transactions of all brokers, and ShareService, through which those answer. Thread-safe. */
+public final class ShareListing {
+    private static final int MAX_LISTED = 1_000;
+    private static final Duration AT_MOST = Duration.ofSeconds(3);
+    private static final Comparator<OpenTransaction> OLDEST_FIRST =
+            Comparator.comparingLong(OpenTransaction::getAgeMs).reversed();
+
+    private final int brokerId;
+    private final Supplier<List<PartitionLeader>> leaders;
+    private final ClusterView cluster;
+    private final Forwarding forwarding;
+    private final Clock clock;
+
+    /**
+     * @param leaders returns the partitions of this broker that have open transactions
+     */
+    public ShareListing(
+            int brokerId,
+            Supplier<List<PartitionLeader>> leaders,
+            ClusterView cluster,
+            Forwarding forwarding,
+            Clock clock) {
+        this.brokerId = brokerId;
+        this.leaders = leaders;
+        this.cluster = cluster;
+        this.forwarding = forwarding;
+        this.clock = clock;
+    }
+
+    public ServerServiceDefinition service(ShareLeaders tasks) {
+        return MethodDefinitions.service(
+                ShareServiceGrpc.getServiceDescriptor(),
+                List.of(
+                        MethodDefinitions.unary(
+                                ShareServiceGrpc.getAskLeaderMethod(), tasks::serve),
+                        MethodDefinitions.unary(
+                                ShareServiceGrpc.getListOpenSharesMethod(),
+                                request -> CompletableFuture.completedFuture(here()))));
+    }
+
+    /** Asks all brokers that are not fenced. The transactions have no groups. */
+    public CompletableFuture<ListTransactionsResponse> everywhere() {
+        return AllOf.list(
+                        cluster.image().brokers().stream()
+                                .filter(broker -> !broker.fenced())
+                                .map(this::ask)
+                                .toList())
+                .thenApply(ShareListing::merged);
+    }
+
+    private CompletableFuture<ListTransactionsResponse> ask(BrokerEntry broker) {
+        if (broker.brokerId() == brokerId) {
+            return CompletableFuture.completedFuture(here());
+        }
+        ListTransactionsResponse silent =
+                ListTransactionsResponse.newBuilder()
+                        .addUnreachableBrokerIds(broker.brokerId())
+                        .build();
+        return broker.apiAddress()
+                .map(
+                        address ->
+                                forwarding
+                                        .askBroker(
+                                                ShareServiceGrpc.getListOpenSharesMethod(),
+                                                ListTransactionsRequest.getDefaultInstance(),
+                                                AT_MOST,
+                                                address)
+                                        .thenApply(answer -> answer.orElse(silent)))
+                .orElseGet(() -> CompletableFuture.completedFuture(silent));
+    }
+
+    private static ListTransactionsResponse merged(List<ListTransactionsResponse> answers) {
+        ListTransactionsResponse.Builder all = ListTransactionsResponse.newBuilder();
+        answers.forEach(all::mergeFrom);
+        List<OpenTransaction> sorted =
+                all.getTransactionsList().stream().sorted(OLDEST_FIRST).toList();
+        return all.clearTransactions().addAllTransactions(sorted).build();
+    }
+
+    private ListTransactionsResponse here() {
+        long nowMs = clock.wallMs();
+        List<OpenTransaction> oldest =
+                leaders.get().stream()
+                        .flatMap(
+                                leader ->
+                                        leader.shares().open().stream()
+                                                .map(
+                                                        open ->
+                                                                describe(
+                                                                        leader.partition(),
+                                                                        open,
+                                                                        nowMs)))
+                        .collect(Comparators.least(MAX_LISTED + 1, OLDEST_FIRST));
+        return ListTransactionsResponse.newBuilder()
+                .addAllTransactions(oldest.subList(0, Math.min(oldest.size(), MAX_LISTED)))
+                .setTruncated(oldest.size() > MAX_LISTED)
+                .build();
+    }
+
+    private static OpenTransaction describe(
+            TopicPartition partition, UndecidedShare open, long nowMs) {
+        return OpenTransaction.newBuilder()
+                .setWriter(Writer.newBuilder().setProducerId(open.writerId()))
+                .setNumber(open.number())
+                .setTopic(partition.topic())
+                .setPartition(partition.partition())
+                .setFirstOffset(open.firstOffset())
+                .setRecordCount(open.records())
+                .setAgeMs(Math.max(0, nowMs - open.appendTimeMs()))
+                .build();
+    }
+}

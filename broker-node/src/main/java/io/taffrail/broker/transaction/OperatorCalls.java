@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.transaction;
+
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.OpenShares;
+import io.taffrail.api.internal.v1.WriterRequest;
+import io.taffrail.api.internal.v1.WriterResponse;
+import io.taffrail.api.v1.AbortTransactionRequest;
+import io.taffrail.api.v1.AbortTransactionResponse;
+import io.taffrail.api.v1.DescribeWritersRequest;
+import io.taffrail.api.v1.DescribeWritersResponse;
+import io.taffrail.api.v1.ForcedAbort;
+import io.taffrail.api.v1.ListTransactionsRequest;
+import io.taffrail.api.v1.ListTransactionsResponse;
+import io.taffrail.api.v1.OpenTransaction;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.WriterAccess;
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.group.Share;
+import io.taffrail.broker.group.WriterShare;
+import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.security.CallRights;
+import io.taffrail.broker.share.ShareLeaders;
+import io.taffrail.broker.share.ShareListing;
+import io.taffrail.broker.stream.AllOf;
+import io.taffrail.model.ConfirmedShare;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.Rights;
+import io.taffrail.model.batch.WriterIds;
+import io.taffrail.model.cluster.TopicImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Methods of TransactionService for operators. Thread-safe; they never block. */
+final class OperatorCalls {
+    private final ShareListing listing;
+    private final ShareLeaders leaders;
+    private final WriterAccess coordinators;
+    private final ClusterView cluster;
+
+    OperatorCalls(
+            ShareListing listing,
+            ShareLeaders leaders,
+            WriterAccess coordinators,
+            ClusterView cluster) {
+        this.listing = listing;
+        this.leaders = leaders;
+        this.coordinators = coordinators;
+        this.cluster = cluster;
+    }
+
+    CompletableFuture<ListTransactionsResponse> list(ListTransactionsRequest request) {
+        Rights rights = CallRights.current().rights().get();
+        return listing.everywhere()
+                .thenCompose(
+                        found ->
+                                groupsOf(found.getTransactionsList())
+                                        .thenApply(
+                                                writers -> {
+                                                    ListTransactionsResponse.Builder shown =
+                                                            found.toBuilder().clearTransactions();
+                                                    for (OpenTransaction open :
+                                                            found.getTransactionsList()) {
+                                                        Writer writer =
+                                                                writers.getOrDefault(
+                                                                        open.getWriter()
+                                                                                .getProducerId(),
+                                                                        open.getWriter());
+                                                        if (isShown(
+                                                                        writer.getGroupId(),
+                                                                        request.getGroupId(),
+                                                                        rights)
+                                                                && rights.allows(
+                                                                        Permission.onTopic(
+                                                                                Operation.DESCRIBE,
+                                                                                open.getTopic()))) {
+                                                            shown.addTransactions(
+                                                                    open.toBuilder()
+                                                                            .setWriter(writer));
+                                                        }
+                                                    }
+                                                    return shown.build();
+                                                }));
+    }
+
+    private static boolean isShown(String groupId, String wanted, Rights rights) {
+        return wanted.isEmpty()
+                ? groupId.isEmpty()
+                        || rights.allows(Permission.onGroup(Operation.DESCRIBE, groupId))
+                : wanted.equals(groupId);
+    }
+
+    /** Returns the writers by their ids, without those whose coordinators do not answer. */
+    private CompletableFuture<Map<Long, Writer>> groupsOf(List<OpenTransaction> transactions) {
+        Map<Integer, OpenShares.Builder> byCoordinator = new TreeMap<>();
+        transactions.stream()
+                .map(open -> open.getWriter().getProducerId())
+                .distinct()
+                .forEach(
+                        id ->
+                                byCoordinator
+                                        .computeIfAbsent(
+                                                WriterIds.coordinatorOf(id),
+                                                none -> OpenShares.newBuilder())
+                                        .addSharesBuilder()
+                                        .setProducerId(id));
+        List<CompletableFuture<WriterResponse>> answers = new ArrayList<>();
+        byCoordinator.forEach(
+                (partition, ids) ->
+                        answers.add(
+                                coordinators
+                                        .ask(
+                                                partition,
+                                                WriterRequest.newBuilder().setGroupsOf(ids).build(),
+                                                Optional.empty())
+                                        .exceptionally(
+                                                silent -> WriterResponse.getDefaultInstance())));
+        return AllOf.list(answers)
+                .thenApply(
+                        all ->
+                                all.stream()
+                                        .flatMap(answer -> answer.getWritersList().stream())
+                                        .collect(
+                                                Collectors.toMap(
+                                                        Writer::getProducerId, writer -> writer)));
+    }
+
+    CompletableFuture<DescribeWritersResponse> describe(DescribeWritersRequest request)
+            throws RefusedException {
+        GroupRules.checkGroupId(request.getGroupId(), "group_id");
+        return coordinators
+                .ask(
+                        GroupTopic.partitionOf(request.getGroupId()),
+                        WriterRequest.newBuilder().setDescribe(request).build(),
+                        Optional.empty())
+                .thenApply(WriterResponse::getDescribed);
+    }
+
+    CompletableFuture<AbortTransactionResponse> abort(AbortTransactionRequest request)
+            throws RefusedException {
+        long writerId = request.getWriter().getProducerId();
+        if (request.hasForce()) {
+            return force(writerId, request.getForce());
+        }
+        TransactionRules.check(request.getWriter());
+        return coordinators
+                .ask(
+                        WriterIds.coordinatorOf(writerId),
+                        WriterRequest.newBuilder()
+                                .setWriter(request.getWriter())
+                                .setClose("OPERATOR")
+                                .build(),
+                        Optional.empty())
+                .thenApply(
+                        closed ->
+                                AbortTransactionResponse.newBuilder()
+                                        .setCommittedCount(closed.getCommittedCount())
+                                        .build());
+    }
+
+    private CompletableFuture<AbortTransactionResponse> force(long writerId, ForcedAbort force)
+            throws RefusedException {
+        TransactionRules.checkId(writerId, "writer.producer_id");
+        TransactionRules.check(force);
+        TopicImage topic =
+                cluster.image()
+                        .topic(force.getTopic())
+                        .orElseThrow(
+                                () ->
+                                        new RefusedException(
+                                                LogFailure.of(
+                                                        LogError.UNKNOWN_TOPIC,
+                                                        "the topic "
+                                                                + force.getTopic()
+                                                                + " does not exist")));
+        Share nothing =
+                new Share(
+                        force.getNumber(),
+                        new PartitionId(topic.topic().topicId(), force.getPartition()),
+                        ConfirmedShare.NONE);
+        return leaders.ask(List.of(ShareLeaders.marker(new WriterShare(writerId, nothing))))
+                .get(0)
+                .thenApply(
+                        result -> {
+                            if (result.hasError()) {
+                                throw StatusTranslator.toException(result.getError());
+                            }
+                            if (result.getSizeBytes() == 0) {
+                                throw StatusTranslator.toException(
+                                        LogFailure.of(
+                                                LogError.UNKNOWN_PRODUCER,
+                                                "transaction %d of writer %s is not open in %s-%d"
+                                                        .formatted(
+                                                                force.getNumber(),
+                                                                WriterIds.format(writerId),
+                                                                force.getTopic(),
+                                                                force.getPartition())));
+                            }
+                            return AbortTransactionResponse.getDefaultInstance();
+                        });
+    }
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.transaction;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.WriterRequest;
+import io.taffrail.api.internal.v1.WriterResponse;
+import io.taffrail.api.v1.CloseWriterRequest;
+import io.taffrail.api.v1.CloseWriterResponse;
+import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.OpenWriterResponse;
+import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.broker.admin.MethodDefinitions;
+import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.WriterAccess;
+import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.produce.TransactionWrites;
+import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.share.ShareLeaders;
+import io.taffrail.broker.share.ShareListing;
+import io.taffrail.broker.stream.StreamFailure;
+import io.taffrail.model.Clock;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.WriterIds;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+
+/** TransactionService, and ShareService for other brokers. Thread-safe; no method blocks. */
+public final class TransactionService {
+    private final Environment environment;
+    private final ShareLeaders leaders;
+    private final ShareListing listing;
+    private final Inquiries inquiries;
+
+    /**
+     * Services of the broker that transactions use.
+     *
+     * @param inTransactions returns the partitions that this broker leads and that have open
+     *     transactions
+     */
+    public record Environment(
+            int brokerId,
+            ClusterView cluster,
+            Partitions partitions,
+            Supplier<List<PartitionLeader>> inTransactions,
+            Forwarding forwarding,
+            TransactionWrites writes,
+            WriterAccess coordinators,
+            Clock clock) {}
+
+    private interface Handler<Q, R> {
+        CompletableFuture<R> handle(Q request) throws RefusedException;
+    }
+
+    public TransactionService(Environment environment) {
+        this.environment = environment;
+        leaders =
+                new ShareLeaders(
+                        environment.cluster, environment.partitions, environment.forwarding);
+        listing =
+                new ShareListing(
+                        environment.brokerId,
+                        environment.inTransactions,
+                        environment.cluster,
+                        environment.forwarding,
+                        environment.clock);
+        inquiries =
+                new Inquiries(
+                        environment.inTransactions, environment.coordinators, environment.clock);
+    }
+
+    /**
+     * Asks the coordinators about open transactions. Call this several times a second, on one
+     * thread.
+     */
+    public void tick() {
+        inquiries.tick();
+    }
+
+    public List<ServerServiceDefinition> definitions() {
+        TransactCalls transact =
+                new TransactCalls(environment.writes, leaders, environment.coordinators);
+        OperatorCalls operators =
+                new OperatorCalls(listing, leaders, environment.coordinators, environment.cluster);
+        return List.of(
+                MethodDefinitions.service(
+                        TransactionServiceGrpc.getServiceDescriptor(),
+                        List.of(
+                                method(TransactionServiceGrpc.getOpenWriterMethod(), this::open),
+                                method(
+                                        TransactionServiceGrpc.getTransactMethod(),
+                                        transact::transact),
+                                method(TransactionServiceGrpc.getCloseWriterMethod(), this::close),
+                                method(
+                                        TransactionServiceGrpc.getListTransactionsMethod(),
+                                        operators::list),
+                                method(
+                                        TransactionServiceGrpc.getDescribeWritersMethod(),
+                                        operators::describe),
+                                method(
+                                        TransactionServiceGrpc.getAbortTransactionMethod(),
+                                        operators::abort))),
+                listing.service(leaders));
+    }
+
+    private <Q, R> ServerMethodDefinition<?, ?> method(
+            MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
+        return MethodDefinitions.unary(
+                method,
+                request ->
+                        handle(handler, request)
+                                .exceptionallyCompose(
+                                        thrown ->
+                                                CompletableFuture.failedFuture(asStatus(thrown))));
+    }
+
+    private <Q, R> CompletableFuture<R> handle(Handler<Q, R> handler, Q request) {
+        Optional<LogFailure> refusal =
+                TransactionWrites.refusalOfLevel(environment.cluster.image());
+        try {
+            return refusal.isPresent()
+                    ? CompletableFuture.failedFuture(new RefusedException(refusal.get()))
+                    : handler.handle(request);
+        } catch (RefusedException | RejectedExecutionException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    /** Converts an expected failure to the exception with its status. Returns others unchanged. */
+    static Throwable asStatus(Throwable thrown) {
+        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        if (cause instanceof RefusedException refused) {
+            return StatusTranslator.toException(refused.failure());
+        }
+        return cause instanceof RejectedExecutionException
+                ? StatusTranslator.toException(StreamFailure.noWorker())
+                : cause;
+    }
+
+    private CompletableFuture<OpenWriterResponse> open(OpenWriterRequest request)
+            throws RefusedException {
+        GroupRules.check(request);
+        if (request.getReplaces() != 0) {
+            TransactionRules.checkId(request.getReplaces(), "replaces");
+            environment.writes.requireOwn(request.getReplaces());
+        }
+        return environment
+                .writes
+                .newWriterId(GroupTopic.partitionOf(request.getGroupId()))
+                .thenCompose(
+                        id -> {
+                            Writer writer =
+                                    Writer.newBuilder()
+                                            .setGroupId(request.getGroupId())
+                                            .setProducerId(id)
+                                            .build();
+                            return ask(writer, WriterRequest.newBuilder().setOpen(request))
+                                    .thenApply(
+                                            opened ->
+                                                    OpenWriterResponse.newBuilder()
+                                                            .setWriter(writer)
+                                                            .build());
+                        });
+    }
+
+    private CompletableFuture<CloseWriterResponse> close(CloseWriterRequest request)
+            throws RefusedException {
+        TransactionRules.check(request.getWriter());
+        environment.writes.requireOwn(request.getWriter().getProducerId());
+        return ask(request.getWriter(), WriterRequest.newBuilder().setClose("CLOSED"))
+                .thenApply(
+                        closed ->
+                                CloseWriterResponse.newBuilder()
+                                        .setCommittedCount(closed.getCommittedCount())
+                                        .build());
+    }
+
+    private CompletableFuture<WriterResponse> ask(Writer writer, WriterRequest.Builder request) {
+        return environment.coordinators.ask(
+                WriterIds.coordinatorOf(writer.getProducerId()),
+                request.setWriter(writer).build(),
+                Optional.empty());
+    }
+}
