@@ -7,8 +7,10 @@ import io.taffrail.client.connection.Waits;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.client.group.StreamingGroupConsumer;
+import io.taffrail.client.group.TransactionInput;
 import io.taffrail.client.produce.StreamingProducer;
 import io.taffrail.client.produce.TracedProducer;
+import io.taffrail.client.transaction.ReopeningProducer;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.CodecUnavailableException;
@@ -16,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -29,6 +32,7 @@ public final class TaffrailClient implements AutoCloseable {
     private final Connection connection;
     private final Admin admin;
     private final Set<StreamingProducer> producers = ConcurrentHashMap.newKeySet();
+    private final Set<TransactionalProducer> transactional = ConcurrentHashMap.newKeySet();
     private final Set<Consumer> consumers = ConcurrentHashMap.newKeySet();
     private final Set<GroupConsumer> groupConsumers = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
@@ -72,18 +76,72 @@ public final class TaffrailClient implements AutoCloseable {
      */
     public Producer newProducer(ProducerSettings settings) {
         requireOpen();
-        try {
-            settings.compression().load();
-        } catch (CodecUnavailableException e) {
-            throw new TaffrailException(
-                    e.getMessage(), null, "FAILED_PRECONDITION", Map.of(), false, e);
-        }
+        requireCodec(settings);
         Closing closing = new Closing();
         StreamingProducer producer =
                 new StreamingProducer(settings, connection, Clock.SYSTEM, closing);
         closing.then = () -> producers.remove(producer);
         producers.add(producer);
         return TracedProducer.traced(producer);
+    }
+
+    private static void requireCodec(ProducerSettings settings) {
+        try {
+            settings.compression().load();
+        } catch (CodecUnavailableException e) {
+            throw new TaffrailException(
+                    e.getMessage(), null, "FAILED_PRECONDITION", Map.of(), false, e);
+        }
+    }
+
+    /**
+     * Creates a producer with default settings, whose transactions also commit what a consumer has
+     * polled.
+     */
+    public TransactionalProducer newTransactionalProducer(GroupConsumer consumer) {
+        return newTransactionalProducer(consumer, TransactionSettings.defaults());
+    }
+
+    /**
+     * Creates a producer whose transactions also commit what a consumer has polled.
+     *
+     * @param consumer consumer from {@link #newGroupConsumer} without automatic commits. Its own
+     *     methods no longer commit.
+     */
+    public TransactionalProducer newTransactionalProducer(
+            GroupConsumer consumer, TransactionSettings settings) {
+        requireOpen();
+        requireCodec(settings.sending());
+        if (!(consumer instanceof StreamingGroupConsumer member)) {
+            throw new IllegalArgumentException("the consumer must come from newGroupConsumer");
+        }
+        return transactional(
+                member.groupId(), Optional.of(member.commitInTransactions()), settings);
+    }
+
+    /**
+     * Creates a producer whose transactions only write.
+     *
+     * @param groupId group in which its writers are stored. It needs no members.
+     */
+    public TransactionalProducer newTransactionalProducer(
+            String groupId, TransactionSettings settings) {
+        requireOpen();
+        requireCodec(settings.sending());
+        if (groupId.isEmpty()) {
+            throw new IllegalArgumentException("groupId is empty");
+        }
+        return transactional(groupId, Optional.empty(), settings);
+    }
+
+    private TransactionalProducer transactional(
+            String groupId, Optional<TransactionInput> input, TransactionSettings settings) {
+        Closing closing = new Closing();
+        TransactionalProducer producer =
+                new ReopeningProducer(connection, groupId, input, settings, closing);
+        closing.then = () -> transactional.remove(producer);
+        transactional.add(producer);
+        return producer;
     }
 
     public Consumer newConsumer() {
@@ -186,6 +244,7 @@ public final class TaffrailClient implements AutoCloseable {
         closed = true;
         List<Runnable> steps = new ArrayList<>();
         producers.forEach(each -> steps.add(each::close));
+        transactional.forEach(each -> steps.add(each::close));
         groupConsumers.forEach(each -> steps.add(each::close));
         consumers.forEach(each -> steps.add(each::close));
         steps.add(connection::close);

@@ -361,6 +361,15 @@ final class GroupMembership {
         releaseFinished();
     }
 
+    /**
+     * Releases all partitions at their processed positions. The coordinator then assigns them anew.
+     */
+    synchronized void releaseAll() {
+        state.finishAll();
+        lookAgain();
+        releaseFinished();
+    }
+
     /** Releases the revoked partitions whose records are processed. */
     private void releaseFinished() {
         if (!joined || leaving) {

@@ -60,6 +60,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private static final long GAP_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final GroupConsumerSettings settings;
+    private final String groupId;
     private final Connection connection;
     private final Admin admin;
     private final Runnable onClose;
@@ -84,6 +85,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     private final PollPace pace; // guarded by polling
     private boolean finishing; // guarded by polling
+    private volatile Optional<TransactionInput> transactions = Optional.empty();
     private volatile boolean woken;
     private long gapsCheckedNanos = System.nanoTime(); // guarded by polling
     private volatile boolean closed; // no more polls
@@ -103,6 +105,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             Admin admin,
             Runnable onClose) {
         this.settings = settings;
+        this.groupId = groupId;
         this.connection = connection;
         this.admin = admin;
         this.onClose = onClose;
@@ -279,7 +282,50 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 granted.add(record.withGrant(grant));
             }
         }
+        transactions.ifPresent(input -> note(granted, input));
         return Collections.unmodifiableList(granted);
+    }
+
+    private void note(List<ConsumerRecord> records, TransactionInput input) {
+        int first = 0;
+        for (int n = 0; n < records.size(); n++) {
+            PartitionRef partition = records.get(n).partitionRef();
+            if (n + 1 == records.size() || !records.get(n + 1).partitionRef().equals(partition)) {
+                input.polled(
+                        assigned.get(partition),
+                        records.get(first).offset(),
+                        read.get(partition).at(after(records.get(n))));
+                first = n + 1;
+            }
+        }
+    }
+
+    public String groupId() {
+        return groupId;
+    }
+
+    /** Leaves all commits to a transactional producer. */
+    public synchronized TransactionInput commitInTransactions() {
+        if (settings.autoCommit()) {
+            throw new IllegalArgumentException(
+                    "transactions commit for the consumer: create it withAutoCommit(false)");
+        }
+        if (transactions.isPresent()) {
+            throw new IllegalStateException("the consumer has a transactional producer already");
+        }
+        membership.releaseAll(); // earlier polls are not part of a transaction
+        transactions =
+                Optional.of(
+                        new TransactionInput(membership, () -> transactions = Optional.empty()));
+        return transactions.get();
+    }
+
+    private void requireOwnCommits() {
+        requireMember();
+        if (transactions.isPresent()) {
+            throw new IllegalStateException(
+                    "this consumer's records are committed by its transactional producer");
+        }
     }
 
     /** Returns the position after the last record of each partition, under the reader's grants. */
@@ -417,14 +463,14 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public CompletableFuture<Void> commitAsync() {
-        requireMember();
+        requireOwnCommits();
         membership.processedAll();
         return commits.commit();
     }
 
     @Override
     public CompletableFuture<Void> commitAsync(ConsumerRecord processed) {
-        requireMember();
+        requireOwnCommits();
         processed
                 .grant()
                 .or(() -> grant(processed.partitionRef()))

@@ -75,7 +75,10 @@ final class BatchPipeline {
      * Returns whether the producer has the identity that it needs. Requests one if it is missing.
      */
     boolean hasIdentity() {
-        boolean has = !context.settings().idempotent() || !identity.equals(ProducerIdentity.NONE);
+        boolean has =
+                queue.isTransactional()
+                        || !context.settings().idempotent()
+                        || !identity.equals(ProducerIdentity.NONE);
         if (!has && !identityAsked) {
             identityAsked = true;
             context.identities().give(writer, spent);
@@ -156,6 +159,7 @@ final class BatchPipeline {
         if (batch.isSequenced()) {
             return;
         }
+        batch.transaction().filter(next -> !next.equals(identity)).ifPresent(this::useIdentity);
         if (batch.isEncoded()) {
             batch.sequenceAnew(identity, nextSequence);
         } else {
@@ -320,5 +324,26 @@ final class BatchPipeline {
         unanswered.stream().filter(batch -> !batch.isDone()).forEach(batches::add);
         batches.addAll(again);
         queue.addTo(batches);
+    }
+
+    /**
+     * Handles PRODUCER_FENCED in a transaction. The partition has a batch of a later transaction,
+     * which was sent after the oldest one here. So that is stored, which its commit checks again
+     * (T3). Returns false if no later one was sent.
+     */
+    boolean passOvertaken() {
+        ProducerBatch oldest = again.peek();
+        if (oldest == null
+                || !oldest.isSequenced()
+                || oldest.encoded().producerEpoch() >= identity.epoch()) {
+            return false;
+        }
+        int number = oldest.encoded().producerEpoch();
+        while (!again.isEmpty()
+                && again.peek().isSequenced()
+                && again.peek().encoded().producerEpoch() == number) {
+            again.remove().complete(OptionalLong.empty(), 0, context.budget());
+        }
+        return true;
     }
 }

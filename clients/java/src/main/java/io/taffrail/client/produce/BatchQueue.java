@@ -12,8 +12,11 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 
 /**
  * Batches of one partition that were never sent: full ones, and the open batch, which still takes
@@ -30,9 +33,17 @@ final class BatchQueue {
         NOTHING_NEW
     }
 
+    /** Batches of one transaction. Keeps only their results, so that their memory is freed. */
+    record Transaction(
+            long recordCount, List<CompletableFuture<Optional<FailedRecords>>> results) {}
+
     private final PartitionRef partition;
     private final int batchBytes;
     private final IntFunction<RecordBatchBuilder> builders;
+    private final Optional<Supplier<ProducerIdentity>> transaction;
+    private final List<CompletableFuture<Optional<FailedRecords>>> transactionResults =
+            new ArrayList<>(0);
+    private long transactionRecords;
     private final Deque<ProducerBatch> full = new ArrayDeque<>();
     private ProducerBatch open;
     private int lastBytes; // of the batch before the open one
@@ -40,7 +51,12 @@ final class BatchQueue {
     /**
      * @param builders returns a builder, given the size of the last batch
      */
-    BatchQueue(PartitionRef partition, int batchBytes, IntFunction<RecordBatchBuilder> builders) {
+    BatchQueue(
+            PartitionRef partition,
+            int batchBytes,
+            IntFunction<RecordBatchBuilder> builders,
+            Optional<Supplier<ProducerIdentity>> transaction) {
+        this.transaction = transaction;
         this.partition = partition;
         this.batchBytes = batchBytes;
         this.builders = builders;
@@ -81,10 +97,15 @@ final class BatchQueue {
         ProducerBatch fresh =
                 new ProducerBatch(partition, clock.nanoTime(), builders.apply(lastBytes));
         fresh.append(record, delivery);
+        transaction.ifPresent(present -> fresh.joinTransaction(present.get()));
         open = fresh;
     }
 
     private void sealOpen() {
+        if (isTransactional()) {
+            transactionRecords += open.recordCount();
+            transactionResults.add(open.done());
+        }
         lastBytes = open.payloadBytes();
         full.add(open);
         open = null;
@@ -150,5 +171,18 @@ final class BatchQueue {
                 Map.of(),
                 false,
                 why);
+    }
+
+    boolean isTransactional() {
+        return transaction.isPresent();
+    }
+
+    /** Seals the open batch, and returns the batches since the last call, if there are any. */
+    synchronized Optional<Transaction> endTransaction() {
+        seal();
+        Transaction ended = new Transaction(transactionRecords, List.copyOf(transactionResults));
+        transactionRecords = 0;
+        transactionResults.clear();
+        return Optional.of(ended).filter(some -> some.recordCount > 0);
     }
 }

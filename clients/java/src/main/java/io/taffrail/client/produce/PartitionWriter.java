@@ -348,7 +348,12 @@ final class PartitionWriter implements Departures.Partition {
     }
 
     private void decide(Failure failure) {
-        if (failure.is(LogError.PRODUCER_FENCED)) {
+        if (queue.isTransactional() && !failure.passes() && !failure.is(LogError.BATCH_TOO_LARGE)) {
+            // Its batches cannot get another identity.
+            if (!failure.is(LogError.PRODUCER_FENCED) || !pipeline.passOvertaken()) {
+                pipeline.failAll(failure.toException("cannot append to " + partition));
+            }
+        } else if (failure.is(LogError.PRODUCER_FENCED)) {
             context.onFenced().accept(failure);
         } else if (failure.is(LogError.OUT_OF_ORDER_SEQUENCE)
                 || failure.is(LogError.UNKNOWN_PRODUCER)) {

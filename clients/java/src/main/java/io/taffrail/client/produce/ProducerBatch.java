@@ -27,6 +27,7 @@ final class ProducerBatch {
     private final CompletableFuture<Optional<FailedRecords>> done = new CompletableFuture<>();
     private RecordBatchBuilder builder; // null once the batch does not need its memory
     private ProducedBatch encoded; // null before encoding
+    private Optional<ProducerIdentity> transaction = Optional.empty();
     private boolean sequenced;
     private boolean maybeStored;
     private int attempts; // with the present sequence
@@ -69,6 +70,14 @@ final class ProducerBatch {
     /** Returns the trace context for the broker, or null if no record is traced. */
     TraceHeader trace() {
         return trace;
+    }
+
+    void joinTransaction(ProducerIdentity writerAndNumber) {
+        transaction = Optional.of(writerAndNumber);
+    }
+
+    Optional<ProducerIdentity> transaction() {
+        return transaction;
     }
 
     int recordCount() {

@@ -16,6 +16,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.batch.Partitioner;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +25,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /**
  * Implementation of {@link Producer}. Checks records, chooses their partitions and puts them into
@@ -50,6 +52,7 @@ public final class StreamingProducer implements Producer {
     private final WriterContext context;
     private final Duration tick;
     private final Runnable onClose;
+    private final Optional<Supplier<ProducerIdentity>> transaction;
     private final Map<PartitionRef, PartitionWriter> writers = new ConcurrentHashMap<>();
     private final Map<String, StickyPartition> sticky = new ConcurrentHashMap<>();
     private volatile TaffrailException fatal;
@@ -63,6 +66,20 @@ public final class StreamingProducer implements Producer {
      */
     public StreamingProducer(
             ProducerSettings settings, Connection connection, Clock clock, Runnable onClose) {
+        this(settings, connection, clock, onClose, Optional.empty());
+    }
+
+    /**
+     * @param transaction returns the writer and the number for each new batch, if it belongs to a
+     *     transaction
+     */
+    StreamingProducer(
+            ProducerSettings settings,
+            Connection connection,
+            Clock clock,
+            Runnable onClose,
+            Optional<Supplier<ProducerIdentity>> transaction) {
+        this.transaction = transaction;
         this.settings = settings;
         this.connection = connection;
         this.clock = clock;
@@ -179,7 +196,8 @@ public final class StreamingProducer implements Producer {
     }
 
     private PartitionWriter newWriter(PartitionRef partition) {
-        BatchQueue queue = new BatchQueue(partition, settings.batchBytes(), builders::take);
+        BatchQueue queue =
+                new BatchQueue(partition, settings.batchBytes(), builders::take, transaction);
         return new PartitionWriter(partition, queue, context);
     }
 
@@ -266,6 +284,18 @@ public final class StreamingProducer implements Producer {
     }
 
     /** Sends all waiting records. Completes when they are done, with those that failed. */
+    /** Sends all batches at once, and returns those since the last call. */
+    Map<PartitionRef, BatchQueue.Transaction> endTransaction() {
+        Map<PartitionRef, BatchQueue.Transaction> ended = new LinkedHashMap<>();
+        writers.forEach(
+                (partition, writer) ->
+                        writer.queue()
+                                .endTransaction()
+                                .ifPresent(batches -> ended.put(partition, batches)));
+        turn.execute(() -> writers.values().forEach(PartitionWriter::pump));
+        return ended;
+    }
+
     private CompletableFuture<Optional<FailedRecords>> flushed() {
         CompletableFuture<Optional<FailedRecords>> flushed = new CompletableFuture<>();
         Runnable flush =

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client;
+
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Producer whose records become readable together or not at all. With a {@link GroupConsumer}, each
+ * transaction also commits the records that were polled, so every input takes effect exactly once.
+ *
+ * <pre>{@code
+ * TransactionalProducer producer = client.newTransactionalProducer(consumer);
+ * while (running) {
+ *     try {
+ *         for (ConsumerRecord order : consumer.poll(Duration.ofSeconds(1))) {
+ *             producer.send(ProducerRecord.of("invoices", invoice(order)));
+ *         }
+ *         producer.commit();
+ *     } catch (TaffrailException e) {
+ *         if (!e.is(LogError.TRANSACTION_ABORTED)) {
+ *             throw e;
+ *         }
+ *         producer.abort(); // the consumer returns the records again
+ *     }
+ * }
+ * }</pre>
+ *
+ * <p>A transaction begins after the last commit or abort. Once a commit has failed, all later ones
+ * fail until {@link #abort} is called. Use the producer from one thread at a time: the one that
+ * polls its consumer.
+ */
+public interface TransactionalProducer extends AutoCloseable {
+
+    /**
+     * Adds a record to the transaction. Blocks while the producer's buffer is full. If the record
+     * cannot be stored, the commit fails. Do not change its arrays before the commit.
+     *
+     * @throws TaffrailException if no writer can be opened, with PRODUCER_FENCED because another
+     *     instance has taken {@link TransactionSettings#name}
+     */
+    void send(ProducerRecord record);
+
+    /**
+     * Commits the transaction, and waits for the outcome.
+     *
+     * @throws TaffrailException with TRANSACTION_ABORTED if it never will be committed. If {@link
+     *     TaffrailException#maybeStored} is true, the cluster did not answer and the outcome is
+     *     unknown. With a consumer, it is then still safe to call {@link #abort} and continue.
+     */
+    void commit();
+
+    /**
+     * Commits as {@link #commit} does, but waits only while four earlier commits are in progress.
+     * The next transaction can begin at once. They are committed in order.
+     */
+    CompletableFuture<Void> commitAsync();
+
+    /**
+     * Waits for the commits in progress, and discards the records that are not committed. The
+     * consumer releases its partitions, and continues at the group's positions.
+     */
+    void abort();
+
+    /** Aborts the present transaction, and closes the writer. Does not close the consumer. */
+    @Override
+    void close();
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.group;
+
+import io.taffrail.api.GroupPositionTranslator;
+import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.model.TopicPartition;
+import io.taffrail.model.group.GrantedPosition;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Records that a group consumer has returned since the last transaction (T6). Thread-safe. */
+public final class TransactionInput {
+    private final GroupMembership membership;
+    private final Runnable onDetach;
+
+    /** Spans under earlier grants stay, so that the coordinator aborts their transaction. */
+    private final Map<Grant, Span> polled = new LinkedHashMap<>();
+
+    private final Map<TopicPartition, GrantedPosition> taken = new HashMap<>();
+
+    private record Grant(TopicPartition partition, long number) {}
+
+    /**
+     * Records of one partition.
+     *
+     * @param fromOffset end of the records before them
+     * @param firstOffset offset of the first one
+     * @param to position after the last one
+     */
+    public record Span(long fromOffset, long firstOffset, GrantedPosition to) {
+
+        public GroupPosition toProto() {
+            // After an unclean election or a seek, the first record can be the lower one.
+            return GroupPositionTranslator.toProto(to).toBuilder()
+                    .setFromOffset(Math.min(fromOffset, firstOffset))
+                    .setGapEndOffset(Math.max(fromOffset, firstOffset))
+                    .build();
+        }
+    }
+
+    TransactionInput(GroupMembership membership, Runnable onDetach) {
+        this.membership = membership;
+        this.onDetach = onDetach;
+    }
+
+    /**
+     * Notes that a poll returns the records from {@code firstOffset} up to a position.
+     *
+     * @param assigned position at which the partition was assigned
+     */
+    synchronized void polled(GrantedPosition assigned, long firstOffset, GrantedPosition to) {
+        GrantedPosition last = taken.get(to.partition());
+        long fromOffset =
+                (last != null && last.grant() == to.grant() ? last : assigned).position().offset();
+        polled.merge(
+                new Grant(to.partition(), to.grant()),
+                new Span(fromOffset, firstOffset, to),
+                (earlier, later) -> new Span(earlier.fromOffset, earlier.firstOffset, later.to));
+    }
+
+    public synchronized boolean hasPolled() {
+        return !polled.isEmpty();
+    }
+
+    /** Returns the input of the transaction that ends now. */
+    public synchronized List<Span> take() {
+        List<Span> spans = List.copyOf(polled.values());
+        spans.forEach(span -> taken.put(span.to.partition(), span.to));
+        polled.clear();
+        return spans;
+    }
+
+    /** Called after the commit. Only now may the member release these records' partitions. */
+    public void committed(List<Span> spans) {
+        for (Span span : spans) {
+            membership.committed(span.to);
+            membership.processed(span.to);
+        }
+    }
+
+    /** Makes the consumer continue at the group's positions, under new grants. */
+    public void rewind() {
+        var unused = take();
+        membership.releaseAll();
+    }
+
+    public Optional<String> memberId() {
+        return membership.memberId();
+    }
+
+    /** Called when the producer is closed. */
+    public void detach() {
+        rewind();
+        onDetach.run();
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.transaction;
+
+import com.google.protobuf.ByteString;
+import io.taffrail.api.HeaderTranslator;
+import io.taffrail.api.v1.NewRecord;
+import io.taffrail.api.v1.TopicRecords;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.model.batch.RecordHeader;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Records of a transaction that still fits into one call. For one thread. */
+final class SmallTransaction {
+    /** Size above which batches on streams are cheaper than single records in a call. */
+    private static final int MAX_BYTES = 64 << 10;
+
+    private static final int RECORD_BYTES = 32;
+
+    private final List<ProducerRecord> records = new ArrayList<>();
+    private long bytes;
+
+    /** Adds a record. Returns whether the transaction is still small. */
+    boolean add(ProducerRecord record, long nowMs) {
+        records.add(record.timestampMs().isPresent() ? record : record.withTimestampMs(nowMs));
+        bytes += RECORD_BYTES + length(record.key()) + length(record.value());
+        for (RecordHeader header : record.headers()) {
+            bytes += RECORD_BYTES + header.key().length() + header.value().remaining();
+        }
+        return bytes <= MAX_BYTES;
+    }
+
+    private static int length(byte[] bytes) {
+        return bytes == null ? 0 : bytes.length;
+    }
+
+    /** Removes all records, and returns them. */
+    List<ProducerRecord> take() {
+        List<ProducerRecord> taken = List.copyOf(records);
+        records.clear();
+        bytes = 0;
+        return taken;
+    }
+
+    /** Moves all records to a request. */
+    void moveTo(TransactRequest.Builder request) {
+        TopicRecords.Builder entry = null;
+        ProducerRecord last = null;
+        for (ProducerRecord record : take()) {
+            if (last == null
+                    || !last.topic().equals(record.topic())
+                    || !last.partition().equals(record.partition())) {
+                entry = request.addRecordsBuilder().setTopic(record.topic());
+                record.partition().ifPresent(entry::setPartition);
+            }
+            entry.addRecords(toProto(record));
+            last = record;
+        }
+    }
+
+    private static NewRecord toProto(ProducerRecord record) {
+        NewRecord.Builder message =
+                NewRecord.newBuilder().setTimestampMs(record.timestampMs().orElseThrow());
+        if (record.key() != null) {
+            message.setKey(ByteString.copyFrom(record.key()));
+        }
+        if (record.value() != null) {
+            message.setValue(ByteString.copyFrom(record.value()));
+        }
+        return message.addAllHeaders(HeaderTranslator.toProto(record.headers())).build();
+    }
+}

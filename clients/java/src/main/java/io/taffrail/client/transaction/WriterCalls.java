@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.transaction;
+
+import io.taffrail.api.v1.CloseWriterRequest;
+import io.taffrail.api.v1.CloseWriterResponse;
+import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.OpenWriterResponse;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.Waits;
+import io.taffrail.model.LogError;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+
+/** Calls about one open writer. Thread-safe. */
+final class WriterCalls {
+    private final Connection connection;
+    private final Writer writer;
+
+    private WriterCalls(Connection connection, Writer writer) {
+        this.connection = connection;
+        this.writer = writer;
+    }
+
+    /** Opens a writer, and waits for it. A repetition leaves at most an unused one. */
+    static WriterCalls open(Connection connection, OpenWriterRequest request) {
+        OpenWriterResponse opened =
+                Waits.await(
+                        UnaryCall.ask(
+                                connection,
+                                TransactionServiceGrpc.getOpenWriterMethod(),
+                                request,
+                                true,
+                                "cannot open a writer in group " + request.getGroupId()));
+        return new WriterCalls(connection, opened.getWriter());
+    }
+
+    long id() {
+        return writer.getProducerId();
+    }
+
+    /**
+     * Commits a transaction. After any failure but an abort, closes the writer to learn the
+     * outcome.
+     */
+    CompletableFuture<Void> commit(TransactRequest.Builder request) {
+        int number = request.getNumber();
+        return UnaryCall.ask(
+                        connection,
+                        TransactionServiceGrpc.getTransactMethod(),
+                        request.setWriter(writer).build(),
+                        true,
+                        "cannot commit")
+                .thenAccept(committed -> {})
+                .exceptionallyCompose(thrown -> settle(number, thrown));
+    }
+
+    private CompletableFuture<Void> settle(int number, Throwable thrown) {
+        if (!(unwrap(thrown) instanceof TaffrailException why)
+                || why.is(LogError.TRANSACTION_ABORTED)) {
+            return CompletableFuture.failedFuture(thrown);
+        }
+        return close().handle(
+                        (committedCount, unanswered) -> {
+                            if (unanswered != null) {
+                                throw why.withMaybeStored();
+                            }
+                            if (committedCount <= number) {
+                                throw aborted(why);
+                            }
+                            return null;
+                        });
+    }
+
+    /** Completes with the number of committed transactions. */
+    CompletableFuture<Integer> close() {
+        return UnaryCall.ask(
+                        connection,
+                        TransactionServiceGrpc.getCloseWriterMethod(),
+                        CloseWriterRequest.newBuilder().setWriter(writer).build(),
+                        true,
+                        "cannot close a writer")
+                .thenApply(CloseWriterResponse::getCommittedCount);
+    }
+
+    /** Returns the exception for a transaction that will never be committed. */
+    static TaffrailException aborted(Throwable thrown) {
+        Throwable why = unwrap(thrown);
+        String cause =
+                why instanceof TaffrailException known
+                        ? known.metadata()
+                                .getOrDefault(
+                                        "cause",
+                                        known.reason().map(LogError::name).orElse(known.code()))
+                        : "INTERNAL";
+        return new TaffrailException(
+                "the transaction is aborted: " + why.getMessage(),
+                LogError.TRANSACTION_ABORTED,
+                LogError.TRANSACTION_ABORTED.code().name(),
+                Map.of("cause", cause),
+                false,
+                why);
+    }
+
+    private static Throwable unwrap(Throwable thrown) {
+        return thrown instanceof CompletionException ? thrown.getCause() : thrown;
+    }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.transaction;
+
+import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerSettings;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.produce.TransactionStreams;
+import io.taffrail.model.Clock;
+import io.taffrail.model.LogError;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Transactions of one writer, until it is closed. A small one is a single call. A large one sends
+ * its batches on streams, and commits their counts. For one thread.
+ */
+final class WriterSession {
+    private static final int MAX_COMMITS_IN_PROGRESS = 4;
+    private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+
+    private final WriterCalls writer;
+    private final Connection connection;
+    private final ProducerSettings sending;
+    private final SmallTransaction small = new SmallTransaction();
+    private final Deque<CompletableFuture<Void>> inProgress = new ArrayDeque<>();
+    private TransactionStreams streams; // null until a transaction is large
+    private CompletableFuture<Void> lastCommit = DONE;
+    private CompletableFuture<Void> lastSmallCommit = DONE;
+    private boolean isLarge;
+    private int number;
+
+    WriterSession(WriterCalls writer, Connection connection, ProducerSettings sending) {
+        this.writer = writer;
+        this.connection = connection;
+        this.sending = sending;
+    }
+
+    void send(ProducerRecord record) {
+        if (lastCommit.isCompletedExceptionally()) {
+            return; // this transaction fails too
+        }
+        if (isLarge) {
+            streams.send(record);
+        } else if (!small.add(record, Clock.SYSTEM.wallMs())) {
+            // A partition refuses the records of an earlier transaction once it has a later one
+            // (P23).
+            awaitQuietly(lastSmallCommit);
+            streams =
+                    streams == null
+                            ? new TransactionStreams(sending, connection, writer.id())
+                            : streams;
+            streams.begin(number);
+            isLarge = true;
+            small.take().forEach(streams::send);
+        }
+    }
+
+    /**
+     * Commits after the earlier transactions.
+     *
+     * @param onCommitted called before the future completes
+     */
+    CompletableFuture<Void> commit(List<GroupPosition> positions, Runnable onCommitted) {
+        TransactRequest.Builder request =
+                TransactRequest.newBuilder().setNumber(number).addAllPositions(positions);
+        small.moveTo(request);
+        CompletableFuture<Void> stored = isLarge ? streams.end(request) : DONE;
+        if (!isLarge && request.getRecordsCount() == 0 && positions.isEmpty()) {
+            return lastCommit.copy();
+        }
+        lastCommit =
+                lastCommit
+                        .thenCompose(earlier -> stored)
+                        .exceptionallyCompose(
+                                thrown -> CompletableFuture.failedFuture(abortedAfter(thrown)))
+                        .thenCompose(ready -> writer.commit(request))
+                        .thenRun(onCommitted);
+        lastSmallCommit = isLarge ? lastSmallCommit : lastCommit;
+        isLarge = false;
+        number++;
+        inProgress.add(lastCommit);
+        if (inProgress.size() > MAX_COMMITS_IN_PROGRESS) {
+            awaitQuietly(inProgress.remove());
+        }
+        return lastCommit.copy();
+    }
+
+    /** Passes an earlier abort on unchanged, so that its causes do not pile up. */
+    private static Throwable abortedAfter(Throwable thrown) {
+        return thrown.getCause() instanceof TaffrailException why
+                        && why.is(LogError.TRANSACTION_ABORTED)
+                ? why
+                : WriterCalls.aborted(thrown);
+    }
+
+    /**
+     * Waits for the commits in progress, and closes the writer. If the cluster does not answer, the
+     * next writer or the timeout closes it.
+     */
+    void close() {
+        awaitQuietly(lastCommit);
+        if (streams != null) {
+            streams.discard();
+        }
+        awaitQuietly(writer.close());
+    }
+
+    private static void awaitQuietly(CompletableFuture<?> step) {
+        step.handle((result, thrown) -> null).join();
+    }
+}
