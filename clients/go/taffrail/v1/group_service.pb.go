@@ -179,6 +179,8 @@ type GroupPosition struct {
 	Grant         int64                  `protobuf:"varint,4,opt,name=grant,proto3" json:"grant,omitempty"`
 	Position      *Position              `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"`
 	Metadata      string                 `protobuf:"bytes,6,opt,name=metadata,proto3" json:"metadata,omitempty"`
+	FromOffset    *int64                 `protobuf:"varint,7,opt,name=from_offset,json=fromOffset,proto3,oneof" json:"from_offset,omitempty"`
+	GapEndOffset  int64                  `protobuf:"varint,8,opt,name=gap_end_offset,json=gapEndOffset,proto3" json:"gap_end_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -253,6 +255,20 @@ func (x *GroupPosition) GetMetadata() string {
 		return x.Metadata
 	}
 	return ""
+}
+
+func (x *GroupPosition) GetFromOffset() int64 {
+	if x != nil && x.FromOffset != nil {
+		return *x.FromOffset
+	}
+	return 0
+}
+
+func (x *GroupPosition) GetGapEndOffset() int64 {
+	if x != nil {
+		return x.GapEndOffset
+	}
+	return 0
 }
 
 type Membership struct {
@@ -1953,14 +1969,18 @@ var File_taffrail_v1_group_service_proto protoreflect.FileDescriptor
 
 const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\n" +
-	"\x1ftaffrail/v1/group_service.proto\x12\vtaffrail.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\x1a\x1dtaffrail/v1/log_service.proto\x1a\x19taffrail/v1/records.proto\"\xc3\x01\n" +
+	"\x1ftaffrail/v1/group_service.proto\x12\vtaffrail.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x17google/rpc/status.proto\x1a\x1dtaffrail/v1/log_service.proto\x1a\x19taffrail/v1/records.proto\"\x9f\x02\n" +
 	"\rGroupPosition\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x19\n" +
 	"\btopic_id\x18\x03 \x01(\tR\atopicId\x12\x14\n" +
 	"\x05grant\x18\x04 \x01(\x03R\x05grant\x121\n" +
 	"\bposition\x18\x05 \x01(\v2\x15.taffrail.v1.PositionR\bposition\x12\x1a\n" +
-	"\bmetadata\x18\x06 \x01(\tR\bmetadata\"\xea\x02\n" +
+	"\bmetadata\x18\x06 \x01(\tR\bmetadata\x12$\n" +
+	"\vfrom_offset\x18\a \x01(\x03H\x00R\n" +
+	"fromOffset\x88\x01\x01\x12$\n" +
+	"\x0egap_end_offset\x18\b \x01(\x03R\fgapEndOffsetB\x0e\n" +
+	"\f_from_offset\"\xea\x02\n" +
 	"\n" +
 	"Membership\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x16\n" +
@@ -2257,6 +2277,7 @@ func file_taffrail_v1_group_service_proto_init() {
 	}
 	file_taffrail_v1_log_service_proto_init()
 	file_taffrail_v1_records_proto_init()
+	file_taffrail_v1_group_service_proto_msgTypes[0].OneofWrappers = []any{}
 	file_taffrail_v1_group_service_proto_msgTypes[9].OneofWrappers = []any{}
 	file_taffrail_v1_group_service_proto_msgTypes[19].OneofWrappers = []any{}
 	file_taffrail_v1_group_service_proto_msgTypes[20].OneofWrappers = []any{

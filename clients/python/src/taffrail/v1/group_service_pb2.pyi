@@ -43,20 +43,24 @@ GROUP_STATE_REBALANCING: GroupState
 GROUP_STATE_STABLE: GroupState
 
 class GroupPosition(_message.Message):
-    __slots__ = ("topic", "partition", "topic_id", "grant", "position", "metadata")
+    __slots__ = ("topic", "partition", "topic_id", "grant", "position", "metadata", "from_offset", "gap_end_offset")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     GRANT_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     METADATA_FIELD_NUMBER: _ClassVar[int]
+    FROM_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    GAP_END_OFFSET_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     topic_id: str
     grant: int
     position: _log_service_pb2.Position
     metadata: str
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., grant: _Optional[int] = ..., position: _Optional[_Union[_log_service_pb2.Position, _Mapping]] = ..., metadata: _Optional[str] = ...) -> None: ...
+    from_offset: int
+    gap_end_offset: int
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., grant: _Optional[int] = ..., position: _Optional[_Union[_log_service_pb2.Position, _Mapping]] = ..., metadata: _Optional[str] = ..., from_offset: _Optional[int] = ..., gap_end_offset: _Optional[int] = ...) -> None: ...
 
 class Membership(_message.Message):
     __slots__ = ("group_id", "topics", "member_id", "rejoin_timeout_ms", "release_timeout_ms", "start", "assignor", "client_id", "owned")
