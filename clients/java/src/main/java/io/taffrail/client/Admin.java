@@ -37,6 +37,8 @@ import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
+import io.taffrail.client.admin.TransactionListing;
+import io.taffrail.client.admin.WriterListing;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
@@ -344,6 +346,41 @@ public interface Admin {
      *     all. Fails with NODE_TOO_OLD while a broker does not know this filter
      */
     default CompletableFuture<List<GroupLag>> listGroupLags(String idPrefix, String topic) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Lists the transactions that readers wait for.
+     *
+     * @param groupId lists only the transactions of this group; empty lists all
+     */
+    default CompletableFuture<TransactionListing> listTransactions(String groupId) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Returns the writers of a group. An unknown group has none. */
+    default CompletableFuture<WriterListing> describeWriters(String groupId) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Closes a writer, which aborts all that it has not committed. May be repeated. Fails with
+     * UNKNOWN_PRODUCER if the group has no such writer.
+     *
+     * @return the number of transactions that the writer has committed
+     */
+    default CompletableFuture<Integer> abortTransaction(String groupId, long writerId) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Aborts a transaction in one partition without asking its coordinator. Use it only if the
+     * coordinator is lost for good: if the transaction was committed, this partition loses its
+     * records while others keep theirs. Needs ADMIN on the cluster. Fails with UNKNOWN_PRODUCER if
+     * the transaction is not open there.
+     */
+    default CompletableFuture<Void> forceAbortTransaction(
+            long writerId, int number, PartitionRef partition) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 }

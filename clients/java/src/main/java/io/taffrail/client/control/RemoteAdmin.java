@@ -39,6 +39,8 @@ import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
+import io.taffrail.client.admin.TransactionListing;
+import io.taffrail.client.admin.WriterListing;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
@@ -65,6 +67,7 @@ public final class RemoteAdmin implements Admin {
     private final ControllerCalls controllers;
     private final AccessCalls access;
     private final GroupCalls groups;
+    private final TransactionCalls transactions;
 
     public RemoteAdmin(Connection connection) {
         this.connection = connection;
@@ -75,6 +78,7 @@ public final class RemoteAdmin implements Admin {
         this.controllers = new ControllerCalls(connection);
         this.access = new AccessCalls(connection);
         this.groups = new GroupCalls(connection);
+        this.transactions = new TransactionCalls(connection);
     }
 
     /** Returns the implementation behind the {@link Admin} of a client. */
@@ -108,6 +112,10 @@ public final class RemoteAdmin implements Admin {
 
     public GroupCalls groups() {
         return groups;
+    }
+
+    public TransactionCalls transactions() {
+        return transactions;
     }
 
     @Override
@@ -306,5 +314,26 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<List<GroupLag>> listGroupLags(String idPrefix, String topic) {
         return groups.listLags(idPrefix, topic).thenApply(Reply::values);
+    }
+
+    @Override
+    public CompletableFuture<TransactionListing> listTransactions(String groupId) {
+        return transactions.list(groupId).thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<WriterListing> describeWriters(String groupId) {
+        return transactions.describeWriters(groupId).thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<Integer> abortTransaction(String groupId, long writerId) {
+        return transactions.abort(groupId, writerId);
+    }
+
+    @Override
+    public CompletableFuture<Void> forceAbortTransaction(
+            long writerId, int number, PartitionRef partition) {
+        return transactions.forceAbort(writerId, number, partition);
     }
 }
