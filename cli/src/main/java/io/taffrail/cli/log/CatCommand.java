@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
                     + " without \\n gets one. Each batch is verified before its records are"
                     + " written, and the command stops with an error at damaged data. It does not"
                     + " change the log. If another process is appending, the output ends where the"
-                    + " log ended when the command started."
+                    + " log ended when the command started. Records of aborted and open transactions are left out, and counted on stderr."
         })
 final class CatCommand implements Callable<Integer> {
     private final Streams streams;
@@ -88,8 +88,11 @@ final class CatCommand implements Callable<Integer> {
                     spec.commandLine(), "--from and --max-records must not be negative");
         }
         LogFiles log = directory.existing();
+        CommittedBatches committed = new CommittedBatches(log);
         try (RecordWriter out = writer()) {
-            copy(log, out);
+            copy(log, committed, out);
+        } finally {
+            committed.notice().ifPresent(streams.err()::println);
         }
         return ExitCode.OK;
     }
@@ -103,7 +106,8 @@ final class CatCommand implements Callable<Integer> {
         };
     }
 
-    private void copy(LogFiles log, RecordWriter out) throws IOException {
+    private void copy(LogFiles log, CommittedBatches committed, RecordWriter out)
+            throws IOException {
         // Read this before the entries, because another process may be appending.
         long knownEnd = log.knownDurableEndOffset();
         long start = log.logStartOffset();
@@ -117,7 +121,7 @@ final class CatCommand implements Callable<Integer> {
             Optional<LogStep> step = walk.next();
             while (left > 0 && step.isPresent()) {
                 if (step.get() instanceof Entry entry) {
-                    left -= write(entry, first, left, out);
+                    left -= committed.admit(entry) ? write(entry, first, left, out) : 0;
                 } else if (step.get() instanceof Damage damage) {
                     judge(damage, first, knownEnd);
                 } else if (step.get() instanceof Misplaced misplaced) {

@@ -29,7 +29,8 @@ import picocli.CommandLine.Spec;
             "All checksums are verified. Damaged bytes are shown as a range, and the output"
                     + " continues after them. The command does not change the log, and fails only"
                     + " if it cannot read the files. To check whether a log is sound, use 'log"
-                    + " verify'."
+                    + " verify'.",
+            "Batches of transactions show WRITER/NUMBER/SEQUENCE as their producer. A marker ends a transaction: 'commit N' commits its first N records in this log, and 'abort' none."
         })
 final class DumpCommand implements Callable<Integer> {
     private final Streams streams;

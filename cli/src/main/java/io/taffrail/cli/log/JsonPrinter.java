@@ -12,8 +12,10 @@ import io.taffrail.logstore.inspect.LogStep.Misplaced;
 import io.taffrail.logstore.inspect.SegmentReport;
 import io.taffrail.logstore.inspect.VerifyReport;
 import io.taffrail.logstore.segment.SegmentSummary;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
+import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
@@ -21,8 +23,9 @@ import java.nio.ByteBuffer;
 /**
  * Printer of JSON, one object per line. A batch has the fields of the message {@code RecordBatch},
  * and {@code segment}, {@code position} and {@code entry_bytes} for its place in the files. Its
- * {@code records} are the decoded {@code Records}. Every other object has a single field that names
- * its kind: {@code damage}, {@code misplaced}, {@code segment_summary}, {@code finding} or {@code
+ * {@code records} are the decoded {@code Records}. An entry of a transaction also has {@code
+ * writer_id}, and a marker has {@code marker}. Every other object has a single field that names its
+ * kind: {@code damage}, {@code misplaced}, {@code segment_summary}, {@code finding} or {@code
  * verdict}.
  */
 final class JsonPrinter implements LogPrinter {
@@ -45,6 +48,7 @@ final class JsonPrinter implements LogPrinter {
                 json -> {
                     writeStamp(json, entry.buffer(), entry.at());
                     writeBody(json, entry);
+                    writeTransaction(json, entry.buffer(), entry.at());
                     json.writeStringField("segment", entry.segment().name());
                     int64(json, "position", entry.position());
                     json.writeNumberField("entry_bytes", entry.bytes());
@@ -79,6 +83,18 @@ final class JsonPrinter implements LogPrinter {
         int64(json, "producer_id", RecordBatchLayout.producerId(b, at));
         json.writeNumberField("producer_epoch", RecordBatchLayout.producerEpoch(b, at));
         json.writeNumberField("base_sequence", RecordBatchLayout.baseSequence(b, at));
+    }
+
+    private static void writeTransaction(JsonGenerator json, ByteBuffer b, int at)
+            throws IOException {
+        if (Markers.isOfTransaction(b, at)) {
+            json.writeStringField(
+                    "writer_id", WriterIds.format(RecordBatchLayout.producerId(b, at)));
+        }
+        if (Markers.isMarker(b, at)) {
+            json.writeStringField(
+                    "marker", RecordBatchLayout.baseSequence(b, at) == 0 ? "ABORT" : "COMMIT");
+        }
     }
 
     private static void writeRecords(JsonGenerator json, Entry entry) throws IOException {

@@ -11,8 +11,10 @@ import io.taffrail.logstore.inspect.SegmentReport;
 import io.taffrail.logstore.inspect.VerifyReport;
 import io.taffrail.logstore.segment.SegmentSummary;
 import io.taffrail.model.PlainText;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
+import io.taffrail.model.batch.WriterIds;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -86,18 +88,30 @@ final class TablePrinter implements LogPrinter {
                 RecordBatchLayout.recordCount(b, at),
                 EntryRecords.compression(entry).name().toLowerCase(Locale.ROOT),
                 producer(b, at),
-                "ok");
+                "ok" + transaction(b, at));
         if (records) {
             printRecords(entry);
         }
     }
 
-    /** Returns the producer's id, epoch and first sequence, or a dash if it is not idempotent. */
+    /** Returns the entry's role in a transaction, for the end of its row. */
+    private static String transaction(ByteBuffer b, int at) {
+        if (!Markers.isMarker(b, at)) {
+            return Markers.isOfTransaction(b, at) ? "  transactional" : "";
+        }
+        int count = RecordBatchLayout.baseSequence(b, at);
+        return count == 0 ? "  marker: abort" : "  marker: commit " + count;
+    }
+
+    /**
+     * Returns the producer's id, epoch and first sequence, or a dash if it is not idempotent. The
+     * epoch of a writer is the number of its transaction.
+     */
     private static String producer(ByteBuffer b, int at) {
         long id = RecordBatchLayout.producerId(b, at);
         return id == 0
                 ? "-"
-                : id
+                : (WriterIds.isWriter(id) ? WriterIds.format(id) : Long.toString(id))
                         + "/"
                         + RecordBatchLayout.producerEpoch(b, at)
                         + "/"

@@ -23,7 +23,7 @@ import picocli.CommandLine.Mixin;
                     + " epochs, and that no segment is missing. It also checks that indexes, leader"
                     + " epochs, producer snapshots and the checkpoint agree with the batches. It"
                     + " does not change the log. An append that was interrupted because its process"
-                    + " ended is reported as a note, not as damage."
+                    + " ended is reported as a note, not as damage. So are open and aborted transactions."
         })
 final class VerifyCommand implements Callable<Integer> {
     private final Streams streams;

@@ -13,6 +13,8 @@ import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
 import io.taffrail.logstore.recovery.FsyncedEndProof;
+import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -32,6 +34,7 @@ public final class LogVerifier {
     private final LogFiles log;
     private final List<Finding> findings = new ArrayList<>();
     private final List<SegmentReport> segments = new ArrayList<>();
+    private final LogTransactions transactions = new LogTransactions();
     private Optional<Checkpoint> checkpoint = Optional.empty();
     private Optional<LeaderEpochs> epochs = Optional.empty();
     private long knownDurableEndOffset;
@@ -55,6 +58,7 @@ public final class LogVerifier {
         judgeEpochs();
         judgeClaims();
         judgeProducers();
+        noteTransactions();
         noteOtherFiles();
         return new VerifyReport(
                 log.partition(),
@@ -71,6 +75,10 @@ public final class LogVerifier {
 
     private void note(String file, String what) {
         findings.add(new Finding(Severity.NOTE, file, what));
+    }
+
+    private String directoryName() {
+        return log.directory().toAbsolutePath().getFileName().toString();
     }
 
     // Claims
@@ -106,7 +114,7 @@ public final class LogVerifier {
         checkpoint.ifPresent(this::judgeCheckpoint);
         if (endOffset < knownDurableEndOffset) {
             damage(
-                    log.directory().toAbsolutePath().getFileName().toString(),
+                    directoryName(),
                     "records are lost: the log ends at %d, but everything below %d was on disk once"
                             .formatted(endOffset, knownDurableEndOffset));
         }
@@ -152,6 +160,9 @@ public final class LogVerifier {
         } else if (step instanceof Entry entry) {
             noteGap(entry);
             current.entry(entry);
+            if (entry.endOffset() > logStartOffset) { // transactions below it are decided
+                transactions.add(entry);
+            }
             expectedOffset = entry.endOffset();
             endOffset = expectedOffset;
         } else if (step instanceof Damage bytes) {
@@ -207,6 +218,24 @@ public final class LogVerifier {
                                     ? "; the log continues at offset "
                                             + bytes.nextOffset().getAsLong()
                                     : ""));
+        }
+    }
+
+    private void noteTransactions() {
+        for (UndecidedShare open : transactions.open()) {
+            note(
+                    directoryName(),
+                    "transaction %d of writer %s is open, so readers wait at offset %d"
+                            .formatted(
+                                    open.number(),
+                                    WriterIds.format(open.writerId()),
+                                    open.firstOffset()));
+        }
+        int aborted = transactions.aborted().size();
+        if (aborted > 0) {
+            note(
+                    directoryName(),
+                    "transactions with aborted records, which readers skip: " + aborted);
         }
     }
 

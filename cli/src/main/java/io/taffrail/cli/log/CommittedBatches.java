@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.log;
+
+import io.taffrail.logstore.inspect.LogFiles;
+import io.taffrail.logstore.inspect.LogStep.Entry;
+import io.taffrail.logstore.inspect.LogTransactions;
+import io.taffrail.logstore.inspect.LogTransactions.Outcome;
+import io.taffrail.model.batch.Markers;
+import io.taffrail.model.batch.RecordBatchLayout;
+import java.io.IOException;
+import java.util.Optional;
+
+/**
+ * Filter for the batches of one walk, which leaves out those of aborted and open transactions. Not
+ * thread-safe.
+ */
+final class CommittedBatches {
+    private final LogFiles log;
+
+    /** Null until the first transactional batch, so that other logs are read only once. */
+    private LogTransactions transactions;
+
+    private long abortedRecords;
+    private long openRecords;
+
+    CommittedBatches(LogFiles log) {
+        this.log = log;
+    }
+
+    /** Returns whether the records of an entry may be shown. Counts them otherwise. */
+    boolean admit(Entry entry) throws IOException {
+        int records = RecordBatchLayout.recordCount(entry.buffer(), entry.at());
+        if (records == 0 || !Markers.isOfTransaction(entry.buffer(), entry.at())) {
+            return true;
+        }
+        if (transactions == null) {
+            transactions = LogTransactions.from(log, entry.baseOffset());
+        }
+        Outcome outcome = transactions.outcomeOf(entry);
+        if (outcome == Outcome.ABORTED) {
+            abortedRecords += records;
+        } else if (outcome == Outcome.OPEN) {
+            openRecords += records;
+        }
+        return outcome == Outcome.COMMITTED;
+    }
+
+    /** Returns a message about the records that were left out, if there are any. */
+    Optional<String> notice() {
+        return abortedRecords + openRecords == 0
+                ? Optional.empty()
+                : Optional.of(
+                        "left out records of transactions: %d aborted, %d still open. 'taffrail log dump --records' shows them"
+                                .formatted(abortedRecords, openRecords));
+    }
+}
