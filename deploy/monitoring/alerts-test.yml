@@ -236,6 +236,22 @@ tests:
           - labels: '{instance="expiring:9652"}'
             value: 1
 
+  - name: a transaction outlives the longest timeout, and another one ends at it
+    interval: 1m
+    input_series:
+      - series: taffrail_transaction_oldest_age_seconds{instance="stuck:9652"}
+        values: 0+60x20
+      - series: taffrail_transaction_oldest_age_seconds{instance="slow:9652"}
+        values: 0+60x15 905 0x3
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailTransactionStuck", alertstate="firing"}
+        eval_time: 16m
+      - expr: ALERTS{alertname="TaffrailTransactionStuck", alertstate="firing"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailTransactionStuck", alertstate="firing", severity="critical", instance="stuck:9652"}
+            value: 1
+
   - name: all pods are gone, so their series end
     interval: 15s
     input_series:

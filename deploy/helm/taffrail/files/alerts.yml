@@ -180,6 +180,19 @@ groups:
             `taffrail cluster reassign --balance`.
           manual: docs/operations.md#taffraildisknearlyfull
 
+      - alert: TaffrailTransactionStuck
+        expr: taffrail_transaction_oldest_age_seconds > 15 * 60
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A transaction on {{ $labels.instance }} has been open for {{ $value | humanizeDuration }}, longer than any timeout."
+          description: Consumers of its partitions receive no later records until it ends.
+          runbook: >-
+            `taffrail transaction list` shows the transaction. It ends by itself once its coordinator and its partition work again:
+            `taffrail cluster health` shows what they lack.
+          manual: docs/operations.md#taffrailtransactionstuck
+
       - alert: TaffrailCertificateExpiresSoon
         expr: taffrail_tls_certificate_expiry_seconds - time() < 14 * 24 * 3600
         for: 5m

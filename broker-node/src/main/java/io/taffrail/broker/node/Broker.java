@@ -77,6 +77,8 @@ public final class Broker implements AutoCloseable {
         metrics.watch(held.replicas().counts());
         metrics.watch(membership.disk());
         metrics.watch(held.producers());
+        metrics.watch(
+                new TransactionMetrics(held.replicas()::leadersInTransactions, setting.clock()));
     }
 
     /** Returns the replicas, for tests that inspect their logs. */

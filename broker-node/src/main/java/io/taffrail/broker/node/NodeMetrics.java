@@ -167,6 +167,10 @@ public final class NodeMetrics
         ProducerMetrics.register(registry, producers);
     }
 
+    void watch(TransactionMetrics transactions) {
+        transactions.register(registry);
+    }
+
     /** Registers the node's limits of replicas. */
     void show(ReplicaLimits limits) {
         Gauge.builder("taffrail.replicas.limit", limits::broker)
