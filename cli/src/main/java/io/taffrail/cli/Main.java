@@ -18,6 +18,7 @@ import io.taffrail.cli.records.ProduceCommand;
 import io.taffrail.cli.recovery.RecoveryCommand;
 import io.taffrail.cli.top.TopCommand;
 import io.taffrail.cli.topic.TopicCommand;
+import io.taffrail.cli.transaction.TransactionCommand;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -102,6 +103,7 @@ public final class Main {
         commands.put("produce", () -> new ProduceCommand(streams, connection));
         commands.put("consume", () -> new ConsumeCommand(streams, connection));
         commands.put("group", () -> GroupCommand.commandLine(streams, connection));
+        commands.put("transaction", () -> TransactionCommand.commandLine(streams, connection));
         commands.put("cluster", () -> ClusterCommand.commandLine(streams, connection));
         commands.put("broker", () -> BrokerCommand.commandLine(streams, connection));
         commands.put("acl", () -> new AclCommand(streams, connection));

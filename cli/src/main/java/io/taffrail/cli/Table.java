@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -47,6 +48,17 @@ public final class Table {
     private static String text(Object cell) {
         String text = PlainText.line(cell.toString());
         return text.isEmpty() ? NOTHING : text;
+    }
+
+    /** Returns a cell for a duration with one unit, such as 90.0s, 15m, 7h or 3d. */
+    public static String time(Duration time) {
+        if (time.compareTo(Duration.ofMinutes(2)) < 0) {
+            return "%d.%ds".formatted(time.toSeconds(), time.toMillisPart() / 100);
+        }
+        if (time.compareTo(Duration.ofHours(2)) < 0) {
+            return time.toMinutes() + "m";
+        }
+        return time.compareTo(Duration.ofDays(2)) < 0 ? time.toHours() + "h" : time.toDays() + "d";
     }
 
     /** Writes the headings and all rows. */

@@ -47,7 +47,7 @@ class OperationsPageTest {
         String text = Files.readString(PAGE).replaceAll("(?s)```.*?```", "");
         List<String> commands =
                 find(
-                        "`(?:taffrail )?((?:topic|cluster|broker|log|acl|bench|recovery)\\s[^`]*)`",
+                        "`(?:taffrail )?((?:topic|cluster|broker|log|acl|bench|recovery|transaction)\\s[^`]*)`",
                         text);
 
         assertThat(commands)

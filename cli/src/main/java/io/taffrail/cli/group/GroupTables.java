@@ -67,18 +67,7 @@ final class GroupTables {
         return lag.isPresent() ? lag.getAsLong() : NO_ANSWER;
     }
 
-    /** Returns an age with one unit, such as 90s, 15m, 7h or 3d. */
     static String time(Optional<Duration> lag) {
-        if (lag.isEmpty()) {
-            return NO_ANSWER;
-        }
-        Duration time = lag.get();
-        if (time.compareTo(Duration.ofMinutes(2)) < 0) {
-            return "%d.%ds".formatted(time.toSeconds(), time.toMillisPart() / 100);
-        }
-        if (time.compareTo(Duration.ofHours(2)) < 0) {
-            return time.toMinutes() + "m";
-        }
-        return time.compareTo(Duration.ofDays(2)) < 0 ? time.toHours() + "h" : time.toDays() + "d";
+        return lag.map(Table::time).orElse(NO_ANSWER);
     }
 }
