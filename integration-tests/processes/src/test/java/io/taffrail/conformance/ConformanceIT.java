@@ -43,6 +43,7 @@ class ConformanceIT {
                     ConnectionCases.class,
                     ProducerCases.class,
                     ConsumerCases.class,
+                    TransactionCases.class,
                     ClusterCases.class);
 
     private static final Map<Library, Adapter> ADAPTERS = new LinkedHashMap<>();

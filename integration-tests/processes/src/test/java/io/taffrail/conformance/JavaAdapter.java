@@ -17,6 +17,8 @@ import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.TransactionSettings;
+import io.taffrail.client.TransactionalProducer;
 import io.taffrail.model.batch.Compression;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
@@ -41,6 +43,7 @@ final class JavaAdapter {
 
     private final Map<String, Connected> clients = new ConcurrentHashMap<>();
     private final Map<String, JavaMember> members = new ConcurrentHashMap<>();
+    private final Map<String, TransactionalProducer> writers = new ConcurrentHashMap<>();
 
     private JavaAdapter() {}
 
@@ -96,6 +99,7 @@ final class JavaAdapter {
             case "send" -> {
                 return send(connected.producer(), command);
             }
+            case "transact" -> transact(connected.client(), command);
             case "read" -> {
                 return read(connected.client(), command);
             }
@@ -153,6 +157,31 @@ final class JavaAdapter {
         return command.path("wait").asBoolean(true)
                 ? Json.of("results", sent.stream().map(JavaAdapter::result).toList())
                 : Json.of();
+    }
+
+    private void transact(TaffrailClient client, JsonNode command) {
+        TransactionSettings settings =
+                TransactionSettings.defaults().withName(command.path("name").asText(""));
+        TransactionalProducer producer =
+                writers.computeIfAbsent(
+                        command.get("writer").asText(),
+                        writer ->
+                                client.newTransactionalProducer(
+                                        command.get("group").asText(), settings));
+        try {
+            for (JsonNode json : command.get("records")) {
+                producer.send(
+                        toRecord(json.path("topic").asText(command.get("topic").asText()), json));
+            }
+            if (command.has("abort")) {
+                producer.abort();
+            } else {
+                producer.commit();
+            }
+        } catch (TaffrailException e) {
+            producer.abort();
+            throw e;
+        }
     }
 
     private static ObjectNode result(CompletableFuture<RecordMetadata> sent) {

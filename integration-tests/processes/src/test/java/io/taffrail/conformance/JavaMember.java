@@ -9,9 +9,13 @@ import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Processor;
+import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.RetrySettings;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.TransactionalProducer;
+import io.taffrail.model.LogError;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.HashMap;
@@ -42,7 +46,7 @@ final class JavaMember {
         List<String> topics = List.of(terms.get("topic").asText());
         GroupConsumerSettings settings =
                 GroupConsumerSettings.defaults()
-                        .withAutoCommit(!terms.has("manual"))
+                        .withAutoCommit(!terms.has("manual") && !terms.has("output"))
                         .withRejoinTimeout(
                                 Duration.ofMillis(terms.path("rejoinTimeoutMs").asInt(500)));
         if (terms.has("retry")) {
@@ -63,7 +67,35 @@ final class JavaMember {
         try (GroupConsumer member = client.newGroupConsumer(group, topics, settings)) {
             consumer = member;
             stopper.complete(member::wakeup);
-            poll();
+            if (terms.has("output")) {
+                try (TransactionalProducer producer = client.newTransactionalProducer(member)) {
+                    while (!stopped) {
+                        transform(member.poll(Duration.ofSeconds(1)), producer);
+                    }
+                }
+            } else {
+                poll();
+            }
+        }
+    }
+
+    private void transform(Iterable<ConsumerRecord> records, TransactionalProducer producer)
+            throws InterruptedException {
+        try {
+            for (ConsumerRecord record : records) {
+                producer.send(
+                        ProducerRecord.of(
+                                terms.get("output").asText(), record.key(), record.value()));
+                handle(record);
+            }
+            producer.commit();
+        } catch (IllegalStateException e) { // of the handler
+            producer.abort();
+        } catch (TaffrailException e) {
+            if (!e.is(LogError.TRANSACTION_ABORTED)) {
+                throw e;
+            }
+            producer.abort();
         }
     }
 

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.taffrail.api.v1.AbortTransactionRequest;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.ConsumedRecord;
@@ -19,6 +20,7 @@ import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.DescribeTopicRequest;
+import io.taffrail.api.v1.DescribeWritersRequest;
 import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.GroupState;
@@ -30,6 +32,8 @@ import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.ResetGroupOffsetsRequest;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.TopicSummary;
+import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.api.v1.WriterDescription;
 import io.taffrail.model.batch.Partitioner;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.workload.Deadline;
@@ -62,6 +66,11 @@ final class Judge {
 
     private GroupServiceGrpc.GroupServiceBlockingStub groups() {
         return GroupServiceGrpc.newBlockingStub(channel.get())
+                .withDeadlineAfter(60, TimeUnit.SECONDS);
+    }
+
+    private TransactionServiceGrpc.TransactionServiceBlockingStub transactions() {
+        return TransactionServiceGrpc.newBlockingStub(channel.get())
                 .withDeadlineAfter(60, TimeUnit.SECONDS);
     }
 
@@ -227,6 +236,21 @@ final class Judge {
                 ResetGroupOffsetsRequest.newBuilder().setGroupId(group).setTopic(topic);
         request.getToBuilder().getPositionBuilder().setOffset(offset);
         patiently(() -> groups().resetGroupOffsets(request.build()));
+    }
+
+    List<WriterDescription> writers(String group) throws Exception {
+        DescribeWritersRequest request =
+                DescribeWritersRequest.newBuilder().setGroupId(group).build();
+        return patiently(() -> transactions().describeWriters(request)).getWritersList();
+    }
+
+    /** Closes all writers of a group, as an operator does. */
+    void abortWriters(String group) throws Exception {
+        for (WriterDescription each : writers(group)) {
+            AbortTransactionRequest request =
+                    AbortTransactionRequest.newBuilder().setWriter(each.getWriter()).build();
+            patiently(() -> transactions().abortTransaction(request));
+        }
     }
 
     int coordinator(String group) throws Exception {
