@@ -16,6 +16,7 @@ import io.taffrail.api.v1.AdminServiceProto;
 import io.taffrail.api.v1.GroupServiceProto;
 import io.taffrail.api.v1.LogServiceProto;
 import io.taffrail.api.v1.RecordsProto;
+import io.taffrail.api.v1.TransactionServiceProto;
 import io.taffrail.model.LogError;
 import java.io.IOException;
 import java.util.Comparator;
@@ -29,6 +30,7 @@ final class ApiPage {
             List.of(
                     LogServiceProto.getDescriptor(),
                     GroupServiceProto.getDescriptor(),
+                    TransactionServiceProto.getDescriptor(),
                     AdminServiceProto.getDescriptor(),
                     RecordsProto.getDescriptor());
 

@@ -57,6 +57,9 @@ class StatusTranslatorTest {
         "BAD_CREDENTIALS, UNAUTHENTICATED",
         "ACCESS_DENIED, PERMISSION_DENIED",
         "OVERLOADED, RESOURCE_EXHAUSTED",
+        "TRANSACTION_ABORTED, ABORTED",
+        "TRANSACTION_TOO_LARGE, INVALID_ARGUMENT",
+        "WRONG_TRANSACTION, FAILED_PRECONDITION",
         "REQUEST_TOO_LARGE, RESOURCE_EXHAUSTED",
         "CORRUPT_LOG, DATA_LOSS",
         "READ_FAILED, UNAVAILABLE",
@@ -90,7 +93,7 @@ class StatusTranslatorTest {
 
     @Test
     void theTableAboveIsWhole() {
-        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(54);
+        assertThat(Arrays.stream(LogError.values()).filter(LogError::hasReason)).hasSize(57);
     }
 
     @EveryReason

@@ -359,14 +359,8 @@ final class LeaderFetchSlot implements FetchSlot {
     }
 
     private FetchResponse.Builder state(FetchResponse.Builder message) {
-        // Read first. Otherwise it could rise in between, and look like an open transaction.
-        long replicatedEndOffset = leader.highWatermark().orElse(0);
-        long endOffset = log.endOffset();
-        if (replicatedEndOffset > endOffset) {
-            message.setReplicatedEndOffset(replicatedEndOffset);
-        }
         return message.setSlot(number)
-                .setHighWatermark(endOffset)
+                .setHighWatermark(log.endOffset())
                 .setLogStartOffset(leader.logStartOffset())
                 .setNext(Places.before(leader, nextOffset));
     }

@@ -3,8 +3,9 @@ package io.taffrail.broker.share;
 
 import com.google.common.collect.Comparators;
 import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.internal.v1.ListOpenSharesRequest;
+import io.taffrail.api.internal.v1.ListOpenSharesResponse;
 import io.taffrail.api.internal.v1.ShareServiceGrpc;
-import io.taffrail.api.v1.ListTransactionsRequest;
 import io.taffrail.api.v1.ListTransactionsResponse;
 import io.taffrail.api.v1.OpenTransaction;
 import io.taffrail.api.v1.Writer;
@@ -60,7 +61,11 @@ public final class ShareListing {
                                 ShareServiceGrpc.getAskLeaderMethod(), tasks::serve),
                         MethodDefinitions.unary(
                                 ShareServiceGrpc.getListOpenSharesMethod(),
-                                request -> CompletableFuture.completedFuture(here()))));
+                                request ->
+                                        CompletableFuture.completedFuture(
+                                                ListOpenSharesResponse.newBuilder()
+                                                        .setPart(here())
+                                                        .build()))));
     }
 
     /** Asks all brokers that are not fenced. The transactions have no groups. */
@@ -87,10 +92,13 @@ public final class ShareListing {
                                 forwarding
                                         .askBroker(
                                                 ShareServiceGrpc.getListOpenSharesMethod(),
-                                                ListTransactionsRequest.getDefaultInstance(),
+                                                ListOpenSharesRequest.getDefaultInstance(),
                                                 AT_MOST,
                                                 address)
-                                        .thenApply(answer -> answer.orElse(silent)))
+                                        .thenApply(
+                                                answer ->
+                                                        answer.map(ListOpenSharesResponse::getPart)
+                                                                .orElse(silent)))
                 .orElseGet(() -> CompletableFuture.completedFuture(silent));
     }
 
