@@ -13,6 +13,7 @@ import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class BatchPipelineTest {
@@ -24,7 +25,11 @@ class BatchPipelineTest {
         ProducerSettings settings = ProducerSettings.defaults().withIdempotent(false);
         BufferBudget budget = new BufferBudget(1000, Duration.ZERO);
         BatchQueue queue =
-                new BatchQueue(PARTITION, 1, last -> new RecordBatchBuilder(Compression.NONE));
+                new BatchQueue(
+                        PARTITION,
+                        1,
+                        last -> new RecordBatchBuilder(Compression.NONE),
+                        Optional.empty());
         WriterContext context =
                 new WriterContext(
                         settings,

@@ -21,6 +21,7 @@ class ErrorTableTest {
             List.of(
                     OneNodeErrorsIT.class,
                     GroupErrorsIT.class,
+                    TransactionErrorsIT.class,
                     AdminErrorsIT.class,
                     ControllerErrorsTest.class,
                     QuorumErrorsTest.class,

@@ -227,7 +227,17 @@ abstract class MethodWalkTests {
                     switch (field.getName()) {
                         case "topic", "topics", "group_id" -> name;
                         case "validate_only" -> true;
-                        case "open", "membership", "queries", "positions", "targets", "partition" ->
+                        case "shares" ->
+                                type.getName().equals("TransactRequest")
+                                        ? request(field.getMessageType(), name)
+                                        : null;
+                        case "open",
+                                "membership",
+                                "queries",
+                                "positions",
+                                "targets",
+                                "partition",
+                                "writer" ->
                                 field.getType() == FieldDescriptor.Type.MESSAGE
                                         ? request(field.getMessageType(), name)
                                         : null;

@@ -1,0 +1,327 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.groups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.AppendRequest;
+import io.taffrail.api.v1.CloseWriterRequest;
+import io.taffrail.api.v1.ConsumeOpen;
+import io.taffrail.api.v1.ConsumeRequest;
+import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.api.v1.Isolation;
+import io.taffrail.api.v1.ListOffsetsRequest;
+import io.taffrail.api.v1.ListTransactionsRequest;
+import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.Membership;
+import io.taffrail.api.v1.NewRecord;
+import io.taffrail.api.v1.OffsetQuery;
+import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.TopicRecords;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.api.v1.TransactionShare;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.GroupConsumer;
+import io.taffrail.client.GroupConsumerSettings;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TransactionSettings;
+import io.taffrail.client.TransactionalProducer;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.model.batch.WriterIds;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.SharedNode;
+import io.taffrail.workload.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Transactions on one real node, with bare stubs and with the Java client. */
+@ExtendWith(SharedNode.class)
+@Timeout(120)
+class TransactionsIT {
+    private final String topic = "t-" + UUID.randomUUID();
+    private final String output = topic + "-out";
+    private TaffrailClient client;
+    private ManagedChannel channel;
+    private LogServiceGrpc.LogServiceBlockingStub log;
+    private TransactionServiceGrpc.TransactionServiceBlockingStub transactions;
+
+    @BeforeEach
+    void connect(NodeProcess node) {
+        client = TaffrailClient.connect(node.api().toString());
+        channel =
+                Grpc.newChannelBuilder(node.api().toString(), InsecureChannelCredentials.create())
+                        .build();
+        log = LogServiceGrpc.newBlockingStub(channel);
+        transactions = TransactionServiceGrpc.newBlockingStub(channel);
+        for (String name : List.of(topic, output)) {
+            TaffrailClient.await(
+                    client.admin().createTopic(NewTopic.named(name).withPartitionCount(1)));
+        }
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+        channel.shutdownNow();
+    }
+
+    private Writer open(int timeoutMs) {
+        return transactions
+                .openWriter(
+                        OpenWriterRequest.newBuilder()
+                                .setGroupId(topic)
+                                .setTimeoutMs(timeoutMs)
+                                .build())
+                .getWriter();
+    }
+
+    private static NewRecord record(String value) {
+        return NewRecord.newBuilder().setValue(ByteString.copyFromUtf8(value)).build();
+    }
+
+    private void append(long producerId, String value) {
+        var unused =
+                log.append(
+                        AppendRequest.newBuilder()
+                                .setTopic(topic)
+                                .setPartition(0)
+                                .setProducerId(producerId)
+                                .addRecords(record(value))
+                                .build());
+    }
+
+    private static TransactRequest.Builder writing(
+            Writer writer, int number, String to, String value) {
+        return TransactRequest.newBuilder()
+                .setWriter(writer)
+                .setNumber(number)
+                .addRecords(TopicRecords.newBuilder().setTopic(to).addRecords(record(value)));
+    }
+
+    private void commit(TransactRequest.Builder request) {
+        var unused = transactions.transact(request.build());
+    }
+
+    private void abort(String value) {
+        Writer writer = open(0);
+        append(writer.getProducerId(), value);
+        assertThat(
+                        transactions
+                                .closeWriter(
+                                        CloseWriterRequest.newBuilder().setWriter(writer).build())
+                                .getCommittedCount())
+                .isZero();
+    }
+
+    private List<String> read(String name, Isolation isolation) {
+        ReadRequest request =
+                ReadRequest.newBuilder()
+                        .setTopic(name)
+                        .setIsolation(isolation)
+                        .setMaxRecords(10_000)
+                        .setMaxBytes(4 << 20)
+                        .build();
+        return log.read(request).getRecordsList().stream()
+                .map(each -> each.getValue().toStringUtf8())
+                .toList();
+    }
+
+    private long end(String name, Isolation isolation) {
+        OffsetQuery.Builder latest =
+                OffsetQuery.newBuilder().setTopic(name).setAnchor(Anchor.ANCHOR_LATEST);
+        return log.listOffsets(
+                        ListOffsetsRequest.newBuilder()
+                                .setIsolation(isolation)
+                                .addQueries(latest)
+                                .build())
+                .getResults(0)
+                .getPosition()
+                .getOffset();
+    }
+
+    private List<String> settled(String name) throws Exception {
+        Deadline.await(
+                "no open transaction",
+                () ->
+                        end(name, Isolation.ISOLATION_READ_COMMITTED)
+                                == end(name, Isolation.ISOLATION_READ_UNCOMMITTED));
+        return read(name, Isolation.ISOLATION_UNSPECIFIED);
+    }
+
+    private List<Long> positions() {
+        return GroupServiceGrpc.newBlockingStub(channel)
+                .describeGroup(DescribeGroupRequest.newBuilder().setGroupId(topic).build())
+                .getPartitionsList()
+                .stream()
+                .map(partition -> partition.getPosition().getPosition().getOffset())
+                .toList();
+    }
+
+    @Test
+    void readersWaitForAnOpenTransactionAndOperatorsSeeIt() throws Exception {
+        Writer writer = open(60_000);
+        append(0, "before");
+        append(writer.getProducerId(), "open");
+        append(0, "after");
+
+        assertThat(read(topic, Isolation.ISOLATION_UNSPECIFIED)).containsExactly("before");
+        assertThat(read(topic, Isolation.ISOLATION_READ_UNCOMMITTED))
+                .containsExactly("before", "open", "after");
+        assertThat(end(topic, Isolation.ISOLATION_UNSPECIFIED)).isEqualTo(1);
+        ListTransactionsRequest list =
+                ListTransactionsRequest.newBuilder().setGroupId(topic).build();
+        Deadline.await(
+                "it is listed",
+                () -> transactions.listTransactions(list).getTransactionsCount() == 1);
+        assertThat(transactions.listTransactions(list).getTransactions(0).getWriter())
+                .isEqualTo(writer);
+
+        commit(
+                TransactRequest.newBuilder()
+                        .setWriter(writer)
+                        .addShares(
+                                TransactionShare.newBuilder().setTopic(topic).setRecordCount(1)));
+
+        assertThat(settled(topic)).containsExactly("before", "open", "after");
+    }
+
+    @Test
+    void noTransactionHangs() throws Exception {
+        append(open(1).getProducerId(), "timed out");
+        append(WriterIds.of(3, 0, (1L << 40) - 1), "of a writer that was never opened");
+        append(0, "plain");
+
+        assertThat(settled(topic)).containsExactly("plain");
+    }
+
+    @Test
+    void aRepeatedRequestWritesOnce() throws Exception {
+        Writer writer = open(0);
+        append(writer.getProducerId(), "once"); // as an attempt that failed after its append
+
+        commit(writing(writer, 0, topic, "once"));
+        assertThat(settled(topic)).containsExactly("once");
+        commit(writing(writer, 0, topic, "once"));
+        assertThatThrownBy(() -> commit(writing(writer, 0, output, "other")))
+                .hasMessageContaining("committed with another request");
+
+        assertThat(settled(topic)).containsExactly("once");
+        assertThat(settled(output)).isEmpty();
+    }
+
+    @Test
+    void aMissingTopicAbortsAllRecords() throws Exception {
+        TransactRequest.Builder request = writing(open(0), 0, topic, "lost");
+        request.addRecordsBuilder().setTopic(output).setPartition(5).addRecords(record("nowhere"));
+
+        assertThatThrownBy(() -> commit(request)).hasMessageContaining("aborted (UNKNOWN_TOPIC)");
+
+        assertThat(settled(topic)).isEmpty();
+    }
+
+    @Test
+    void aStubTransformsOnceAndItsGroupPassesMarkersAndAbortedRecords() throws Exception {
+        Writer source = open(0);
+        Writer writer = open(0);
+        try (ConsumeCall call =
+                new ConsumeCall(
+                        channel,
+                        ConsumeOpen.newBuilder()
+                                .setMembership(
+                                        Membership.newBuilder()
+                                                .setGroupId(topic)
+                                                .addTopics(topic)))) {
+            for (int number = 0; number < 3; number++) {
+                commit(writing(source, number, topic, "input " + number));
+                GroupPosition next =
+                        call.await(
+                                        number + 1,
+                                        response ->
+                                                response.hasNext()
+                                                        ? List.of(response.getNext())
+                                                        : List.of())
+                                .get(number);
+                commit(writing(writer, number, output, "output " + number).addPositions(next));
+                call.send(ConsumeRequest.newBuilder().addCommits(next));
+                abort("aborted");
+                List<Long> end = List.of(4L * (number + 1));
+                Deadline.await("no lag", () -> positions().equals(end));
+            }
+            assertThat(call.offsets(0)).containsExactly(0L, 4L, 8L);
+        }
+        assertThat(settled(output)).containsExactly("output 0", "output 1", "output 2");
+    }
+
+    @Test
+    void theJavaClientReadsItsInputAgainAfterAnAbort() throws Exception {
+        String large = "x".repeat(40_000); // two of them need the streams
+        append(0, "a" + large);
+        abort("y".repeat(40_000));
+        append(0, "b" + large);
+        append(0, "c" + large);
+        List<String> input = settled(topic);
+        GroupConsumer consumer =
+                client.newGroupConsumer(
+                        topic,
+                        List.of(topic),
+                        GroupConsumerSettings.defaults().withAutoCommit(false));
+        TransactionalProducer producer = client.newTransactionalProducer(consumer);
+
+        transform(consumer, producer, input.size());
+        producer.abort();
+        transform(consumer, producer, input.size());
+        producer.commit();
+
+        assertThat(settled(output)).isEqualTo(input).hasSize(3);
+        abort("last");
+        var unused = settled(topic);
+        List<Long> end = List.of(end(topic, Isolation.ISOLATION_UNSPECIFIED));
+        Deadline.await(
+                "no lag",
+                () -> consumer.poll(Duration.ofMillis(50)).isEmpty() && positions().equals(end));
+    }
+
+    private void transform(GroupConsumer consumer, TransactionalProducer producer, int count) {
+        for (int sent = 0; sent < count; ) {
+            for (ConsumerRecord record : consumer.poll(Duration.ofSeconds(1))) {
+                producer.send(ProducerRecord.of(output, record.value()));
+                sent++;
+            }
+        }
+    }
+
+    @Test
+    void smallAndLargeTransactionsOverlapInOrder() throws Exception {
+        List<String> sent = new ArrayList<>();
+        try (TransactionalProducer producer =
+                client.newTransactionalProducer(topic, TransactionSettings.defaults())) {
+            for (int number = 0; number < 12; number++) {
+                for (int i = 0; i < (number % 3 == 0 ? 1 : 80); i++) {
+                    sent.add(sent.size() + "x".repeat(1_000));
+                    producer.send(ProducerRecord.of(topic, sent.get(sent.size() - 1)));
+                }
+                var unused = producer.commitAsync();
+            }
+            producer.commit();
+        }
+        assertThat(settled(topic)).isEqualTo(sent);
+    }
+}
