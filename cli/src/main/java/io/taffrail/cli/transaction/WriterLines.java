@@ -14,8 +14,8 @@ final class WriterLines {
     private WriterLines() {}
 
     /**
-     * Prints each message of a repeated field as one line. Adds {@code writerId}, because {@code
-     * transaction abort} takes the id in that form.
+     * Prints each message of a repeated field as one line. Adds the field "writerId", because
+     * {@code transaction abort} takes the id in that form.
      */
     static void print(OutputStream out, Reply<?> reply, String field, List<Long> writerIds)
             throws IOException {
