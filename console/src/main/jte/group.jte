@@ -18,7 +18,10 @@
 @template.part.layout(frame = frame, title = name(id), charts = true, content = @`
   <div class="title">
     <h1><a class="up" href="/groups">Groups</a>${name(id)}</h1>
-    @if(!frame.readOnly())<div class="actions"><button class="primary" data-open="reset">Reset</button><button data-open="delete">Delete</button></div>@endif
+    <div class="actions">
+      <a class="button" href="${link("/groups/transactions", "group", id)}">Transactions</a>
+      @if(!frame.readOnly())<button class="primary" data-open="reset">Reset</button><button data-open="delete">Delete</button>@endif
+    </div>
   </div>
   <div id="figures" hx-swap-oob="true">
     @if(!group.missingTopics().isEmpty())<p class="note warn">Members wait for topics that do not exist: ${name(String.join(", ", group.missingTopics()))}</p>@endif

@@ -14,6 +14,8 @@ import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicStatistics;
+import io.taffrail.client.admin.TransactionListing;
+import io.taffrail.client.admin.WriterListing;
 import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessPolicy;
 import java.time.Duration;
@@ -127,6 +129,15 @@ public final class Monitor {
 
     public Reading<GroupDescription> group(String id) {
         return reading("group", id, () -> admin.describeGroup(id));
+    }
+
+    /** Returns the open transactions of a group, or of all groups if {@code groupId} is empty. */
+    public Reading<TransactionListing> transactions(String groupId) {
+        return reading("transactions", groupId, () -> admin.listTransactions(groupId));
+    }
+
+    public Reading<WriterListing> writers(String groupId) {
+        return reading("writers", groupId, () -> admin.describeWriters(groupId));
     }
 
     public Reading<Caller> caller() {

@@ -7,12 +7,15 @@ import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupLag;
 import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.ResetPosition;
+import io.taffrail.client.admin.TransactionListing;
+import io.taffrail.client.admin.WriterListing;
 import io.taffrail.console.web.Parameters;
 import io.taffrail.console.web.Refusal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /** Pages and forms of consumer groups. */
 final class GroupPages {
@@ -61,6 +64,29 @@ final class GroupPages {
                 Paged.of(group.partitions(), visit.query(), ROWS),
                 "trends",
                 visit.monitor().trends());
+    }
+
+    /**
+     * Shows open transactions. With a group, it shows only those of that group, and its writers.
+     * They have their own page, because a group may have writers without members or positions.
+     */
+    static void transactions(Visit visit) throws IOException {
+        String group = visit.query().raw("group");
+        TransactionListing listing = visit.need(visit.monitor().transactions(group), Visit.USUAL);
+        Optional<WriterListing> writers =
+                group.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(visit.need(visit.monitor().writers(group), Visit.USUAL));
+        visit.render(
+                "transactions",
+                "group",
+                group,
+                "listing",
+                listing,
+                "transactions",
+                Paged.of(listing.transactions(), visit.query(), ROWS),
+                "writers",
+                writers);
     }
 
     /** Shows what a reset would do, or does it if the user has confirmed that preview. */

@@ -48,6 +48,7 @@ public final class Routes implements Site.Pages {
         pages.put("/record", streams::one);
         pages.put("/groups", GroupPages::list);
         pages.put("/group", GroupPages::one);
+        pages.put("/groups/transactions", GroupPages::transactions);
         pages.put("/access", AccessPage::show);
         changes.put("/topics/create", TopicForms::create);
         changes.put("/topic/alter", TopicForms::alter);

@@ -18,7 +18,9 @@ import io.taffrail.client.admin.NewTopic;
 import io.taffrail.cluster.ClusterNode;
 import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
+import io.taffrail.model.batch.WriterIds;
 import io.taffrail.node.Taffrail;
+import io.taffrail.node.load.NodeChannel;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.net.Socket;
@@ -333,6 +335,30 @@ class ConsoleIT {
         }
 
         Deadline.await("the places are free", () -> console.get(HTTP, one).statusCode() == 200);
+    }
+
+    @Test
+    void anOpenTransactionIsShownUntilItIsAborted() {
+        fill("undecided", 1, 3);
+        String group = "writes " + MARKUP;
+        long writerId;
+        try (NodeChannel channel = NodeChannel.to(cluster.node(0).api())) {
+            writerId = channel.beginTransaction(group, MARKUP, "undecided").getProducerId();
+        }
+        page.navigate("/groups");
+        click(AriaRole.LINK, "Transactions");
+        expect(page.locator("#transactions")).containsText(WriterIds.format(writerId));
+        expect(page.locator("#transactions"))
+                .containsText(Pattern.compile("undecided\\s+0\\s+3\\s+1\\s"));
+        click(AriaRole.LINK, group);
+        expect(page.locator("#writers")).containsText(MARKUP);
+        expect(page.locator("#writers .badge")).hasText("open");
+        expect(page.locator("main img, main b")).hasCount(0);
+
+        assertThat(client.admin().abortTransaction(group, writerId).join()).isZero();
+
+        expect(page.locator("#writers")).containsText("closed OPERATOR");
+        expect(page.locator("#transactions")).containsText("No transaction is open");
     }
 
     @Test

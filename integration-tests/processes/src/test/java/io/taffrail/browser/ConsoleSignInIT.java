@@ -98,6 +98,8 @@ class ConsoleSignInIT {
                 .containsText("token:shop lacks the permission delete topic:shop");
         assertThat(page.navigate("/records?topic=salaries").status()).isEqualTo(403);
         assertThat(page.navigate("/").status()).isEqualTo(403);
+        assertThat(page.navigate("/groups/transactions").status()).isEqualTo(200);
+        assertThat(page.navigate("/groups/transactions?group=other").status()).isEqualTo(403);
         page.navigate("/access");
         expect(page.locator("#caller"))
                 .containsText(Pattern.compile("token:shop.*read topic:shop", Pattern.DOTALL));

@@ -3,11 +3,6 @@ package io.taffrail.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.api.v1.AppendRequest;
-import io.taffrail.api.v1.AppendResponse;
-import io.taffrail.api.v1.NewRecord;
-import io.taffrail.api.v1.OpenWriterRequest;
-import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.node.load.NodeChannel;
@@ -50,26 +45,7 @@ class TransactionCommandsIT {
      */
     private Writer begin(String topic, String writerName) {
         channel.createTopic(topic, 1);
-        Writer writer =
-                TransactionServiceGrpc.newBlockingStub(channel.channel())
-                        .openWriter(
-                                OpenWriterRequest.newBuilder()
-                                        .setGroupId(topic)
-                                        .setName(writerName)
-                                        .setTimeoutMs(120_000)
-                                        .build())
-                        .getWriter();
-        AppendResponse stored =
-                channel.log()
-                        .append(
-                                AppendRequest.newBuilder()
-                                        .setTopic(topic)
-                                        .setPartition(0)
-                                        .setProducerId(writer.getProducerId())
-                                        .addRecords(NewRecord.getDefaultInstance())
-                                        .build());
-        assertThat(stored.getFailedCount()).isZero();
-        return writer;
+        return channel.beginTransaction(topic, writerName, topic);
     }
 
     @Test

@@ -4,9 +4,15 @@ package io.taffrail.node.load;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.NewRecord;
+import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -23,8 +29,13 @@ public final class NodeChannel implements AutoCloseable {
 
     /** Creates a channel that connects at its first use. It accepts messages of any size. */
     public static NodeChannel to(NodeProcess node) {
+        return to(node.api());
+    }
+
+    /** Creates a channel to the node at an address. */
+    public static NodeChannel to(HostPort api) {
         return new NodeChannel(
-                NettyChannelBuilder.forAddress(node.api().host(), node.api().port())
+                NettyChannelBuilder.forAddress(api.host(), api.port())
                         .usePlaintext()
                         .disableRetry()
                         .maxInboundMessageSize(Integer.MAX_VALUE)
@@ -71,6 +82,29 @@ public final class NodeChannel implements AutoCloseable {
                                                         "segment.bytes",
                                                         Integer.toString(64 << 20)))
                                         .build());
+    }
+
+    /** Opens a writer with a timeout of 2 minutes, and appends one record to partition 0. */
+    public Writer beginTransaction(String groupId, String writerName, String topic) {
+        Writer writer =
+                TransactionServiceGrpc.newBlockingStub(channel)
+                        .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
+                        .openWriter(
+                                OpenWriterRequest.newBuilder()
+                                        .setGroupId(groupId)
+                                        .setName(writerName)
+                                        .setTimeoutMs(120_000)
+                                        .build())
+                        .getWriter();
+        var unused =
+                log().append(
+                                AppendRequest.newBuilder()
+                                        .setTopic(topic)
+                                        .setPartition(0)
+                                        .setProducerId(writer.getProducerId())
+                                        .addRecords(NewRecord.getDefaultInstance())
+                                        .build());
+        return writer;
     }
 
     @Override
