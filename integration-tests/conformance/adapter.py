@@ -3,6 +3,7 @@
 
 import asyncio
 import base64
+import contextlib
 import inspect
 import json
 import sys
@@ -25,7 +26,7 @@ OPTIONS = {
     "tlsKey": "tls_key",
     "tokenFile": "token_file",
 }
-clients, members, released = {}, {}, defaultdict(threading.Event)
+clients, members, writers, released = {}, {}, {}, defaultdict(threading.Event)
 printing = threading.Lock()
 
 
@@ -110,14 +111,58 @@ async def result_of(outcome):
         return failure(error)
 
 
-async def consume(consumer, command):
+class HandlerError(ValueError):
+    pass
+
+
+async def in_transaction(producer, work):
+    if IS_ASYNC:
+        async with producer.transaction() as transaction:
+            await work(transaction)
+    else:
+        with producer.transaction() as transaction:
+            await work(transaction)
+
+
+async def transact(client, command):
+    if command["writer"] not in writers:
+        producer = client.transactional_producer(command["group"], name=command.get("name", ""))
+        writers[command["writer"]] = producer
+
+    async def work(transaction):
+        for record in command["records"]:
+            topic = record.get("topic", command["topic"])
+            transaction.send(topic, partition=record.get("partition"), **fields(record))
+        if "abort" in command:
+            raise HandlerError
+
+    with contextlib.suppress(HandlerError):
+        await in_transaction(writers[command["writer"]], work)
+
+
+async def transform(producer, output, handle, records):
+    async def work(transaction):
+        for record in records:
+            transaction.send(output, record.value, key=record.key)
+            await handle(record)
+
+    try:
+        await in_transaction(producer, work)
+    except HandlerError:
+        pass
+    except taffrail.TaffrailError as error:
+        if error.reason != "TRANSACTION_ABORTED":
+            raise
+
+
+async def consume(client, consumer, command):
     name, failures = command["member"], []
 
     async def handle(record):
         if record.value == b"poison" or (record.value == b"flaky" and not failures):
             failures.append(record)
             emit(event="failed", member=name, record=reported(record))
-            raise ValueError("cannot handle this")
+            raise HandlerError("cannot handle this")
         if record.value == b"hold" or "holdAll" in command:
             emit(event="held", member=name, record=reported(record))
             while not released[name].is_set():
@@ -134,7 +179,11 @@ async def consume(consumer, command):
         await done(consumer.run(handler, attempts=retry["attempts"], **terms))
         return
     try:
-        await each(consumer, handle)
+        if output := command.get("output"):
+            producer = client.transactional_producer(consumer)
+            await each(consumer.batches(), lambda batch: transform(producer, output, handle, batch))
+        else:
+            await each(consumer, handle)
     finally:
         if IS_ASYNC:  # otherwise, the event loop closes the generator a moment later
             await consumer.close()
@@ -177,13 +226,15 @@ async def carry_out(command):
             records = [taffrail.NewRecord(**fields(record)) for record in command["records"]]
             offset = command["expectedOffset"]
             return (await done(client.append(topic, records, expected_offset=offset)))._asdict()
+        case "transact":
+            await transact(client, command)
         case "read":
             records = []
             reader = client.read(topic, command.get("start", "earliest"), until_end=True)
             await each(reader, lambda record: done(records.append(reported(record))))
             return {"records": records}
         case "consume":
-            await consume(member, command)
+            await consume(client, member, command)
         case "stop":
             member.stop()
         case "release":
@@ -215,7 +266,7 @@ def main():
             members[command["member"]] = clients[command["client"]].consume(
                 command["topic"],
                 command["group"],
-                auto_commit="manual" not in command,
+                auto_commit="manual" not in command and "output" not in command,
                 rejoin_timeout=command.get("rejoinTimeoutMs", 0) / 1000,
             )
         work = reply(command)

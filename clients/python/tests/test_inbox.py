@@ -12,10 +12,12 @@ def at(offset):
     return api.GroupPosition(topic="t", grant=1, position={"offset": offset})
 
 
-class InboxTest(unittest.TestCase):
+class InboxCase(unittest.TestCase):
+    auto_commit = True
+
     def setUp(self):
         self.sent = []
-        self.inbox = Inbox(api.ConsumeOpen(membership={"group_id": "g"}), True)
+        self.inbox = Inbox(api.ConsumeOpen(membership={"group_id": "g"}), self.auto_commit)
         self.inbox.connect(self.sent.append)
         self.inbox.on_response(api.ConsumeResponse(changes={"assigned": [at(0)]}), [])
 
@@ -27,10 +29,12 @@ class InboxTest(unittest.TestCase):
         offsets = []
         while chunk := self.inbox.take():
             offsets += [record.offset for record in chunk.records]
-            chunk.done = len(chunk.records)
+            chunk.given = chunk.done = len(chunk.records)
             self.inbox.finish()
         return offsets
 
+
+class InboxTest(InboxCase):
     def test_the_rest_of_a_response_that_was_returned_between_two_streams_comes_once(self):
         self.deliver(0, 1, 2)
         self.inbox.take().done = 1
@@ -57,3 +61,63 @@ class InboxTest(unittest.TestCase):
         self.assertEqual([1], [each.position.offset for each in self.sent[-1].released])
         self.inbox.on_response(api.ConsumeResponse(committed=[at(1)]), [])
         self.assertEqual({}, self.inbox.partitions)
+
+
+class TransactionalInboxTest(InboxCase):
+    auto_commit = False
+
+    def setUp(self):
+        super().setUp()
+        self.inbox.use_transactions()
+
+    def positions(self):
+        positions = [span.to_proto() for span in self.inbox.spans()]
+        return [(each.from_offset, each.gap_end_offset, each.position.offset) for each in positions]
+
+    def sent_as(self, field):
+        return [each.position.offset for sent in self.sent for each in getattr(sent, field)]
+
+    def test_records_are_consumed_before_the_commit_and_processed_after_it(self):
+        self.deliver(2, 3)
+        self.deliver(5)
+        self.drain()
+        self.assertEqual([(0, 2, 6)], self.positions())
+        self.assertEqual(([4, 6], []), (self.sent_as("consumed"), self.sent_as("commits")))
+        self.inbox.transacted(self.inbox.spans())
+        self.assertEqual(([], [6]), (self.positions(), self.sent_as("commits")))
+
+    def test_a_transaction_continues_the_last_one_whatever_others_commit(self):
+        self.deliver(0, 2)
+        chunk = self.inbox.take()
+        chunk.given = 1
+        self.inbox.transacted(self.inbox.spans())
+        self.inbox.on_response(api.ConsumeResponse(committed=[at(9)]), [])
+        chunk.given = 2
+        self.assertEqual([(1, 2, 3)], self.positions())
+
+    def test_a_lost_grant_stays_in_the_transaction(self):
+        self.deliver(0)
+        self.inbox.take().given = 1
+        self.inbox.on_response(api.ConsumeResponse(changes={"lost": [at(0)]}), [])
+        self.inbox.finish()
+        self.assertEqual([(0, 0, 1)], self.positions())
+
+    def test_a_revoked_partition_waits_for_its_transaction(self):
+        self.deliver(0, 1)
+        self.drain()
+        spans = self.inbox.spans()
+        self.inbox.on_response(api.ConsumeResponse(changes={"revoked": [at(0)]}), [])
+        self.assertEqual([], self.sent_as("released"))
+        self.inbox.transacted(spans)
+        self.assertEqual([2], self.sent_as("released"))
+
+    def test_an_abort_drops_the_buffer_and_releases_at_the_last_commit(self):
+        self.deliver(0, 1, 2)
+        self.deliver(3)
+        chunk = self.inbox.take()
+        chunk.given = 1
+        self.inbox.transacted(self.inbox.spans())
+        chunk.given = 2
+        self.inbox.rewind()
+        self.assertTrue(chunk.interrupted)
+        self.assertEqual(([1], [], []), (self.sent_as("released"), self.drain(), self.positions()))

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Client for Taffrail, a distributed log service. `taffrail.aio` has the same names for asyncio."""
 
-from taffrail._client import Client, Consumer, Delivery, Reader, connect
+from taffrail._client import Client, Consumer, Delivery, Reader, TransactionalProducer, connect
 from taffrail._errors import TaffrailError
 from taffrail._records import NewRecord, Record, Stored
 from taffrail._settings import Start
+from taffrail._transactions import Transaction
 
 __all__ = [
     "Client",
@@ -16,5 +17,7 @@ __all__ = [
     "Start",
     "Stored",
     "TaffrailError",
+    "Transaction",
+    "TransactionalProducer",
     "connect",
 ]

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Client for programs with threads."""
 
+import contextlib
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Self, Unpack
@@ -15,6 +16,7 @@ from taffrail._retries import Retries
 from taffrail._session import Controls, Session
 from taffrail._settings import MemberOptions, Options, Start, Topics
 from taffrail._subscription import TURN_SECONDS, Subscription
+from taffrail._transactions import Transaction, Writer
 from taffrail._waiting import run
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
@@ -135,6 +137,36 @@ def _handle(handler: Callable[[Record], object], chunk: Chunk, retries: Retries)
             return
 
 
+class TransactionalProducer:
+    """Source of transactions. With a consumer, use it only on the thread of that one's loop."""
+
+    def __init__(self, writer: Writer) -> None:
+        self._writer = writer
+
+    @contextlib.contextmanager
+    def transaction(self) -> Iterator[Transaction]:
+        """Commits at the end of a `with` block, and aborts if the block raises.
+
+        With a consumer, the commit covers all records that its loop has yielded. After any
+        failure, the loop continues at the group's positions.
+
+        Raises:
+            TaffrailError: Nothing is committed, unless `maybe_stored` is true. After
+                TRANSACTION_ABORTED, the same transaction may succeed.
+        """
+        transaction = Transaction()
+        try:
+            yield transaction
+        except BaseException:
+            self._writer.abort(transaction)
+            raise
+        run(self._writer.commit(transaction))
+
+    def close(self) -> None:
+        """Frees the producer's writer in the cluster. Closing the client does that too."""
+        run(self._writer.close())
+
+
 class Client:
     """Connection to a cluster, for all threads of a process. Use it in a `with` block."""
 
@@ -192,6 +224,20 @@ class Client:
     def consume(self, topics: Topics, group: str, **options: Unpack[MemberOptions]) -> Consumer:
         """Returns a member of a group, which shares the partitions with the other members."""
         return Consumer(self._session.member(topics, group, options), self._producer)
+
+    def transactional_producer(
+        self, group: str | Consumer, *, name: str = "", timeout: float = 10
+    ) -> TransactionalProducer:
+        """Returns a producer whose records become readable together or not at all.
+
+        Args:
+            group: Name of any group, or a consumer with `auto_commit=False` whose records the
+                transactions commit. That consumer then has no `commit`, `seek` and `run`.
+            name: Name of which only one producer in the group may write. The first commit of a
+                later one fences this one.
+            timeout: Seconds after which the cluster aborts a commit that was interrupted.
+        """
+        return TransactionalProducer(self._session.writer(group, name, timeout))
 
     def read(
         self,

@@ -66,22 +66,34 @@ class Connection:
 
         return result_of(in_thread(lambda: self._retry(attempt, timeout, False)))
 
-    def call(self, stub: Any, method: str, request: object, changes: bool = False) -> Any:  # noqa: ANN401
+    def call(
+        self,
+        stub: Any,  # noqa: ANN401
+        method: str,
+        request: object,
+        changes: bool = False,
+        timeout: float | None = None,
+        line: "Line | None" = None,
+    ) -> Any:  # noqa: ANN401
         """Makes a unary call, and repeats it after passing failures. Blocks."""
 
         def attempt(channel: grpc.Channel, seconds: float) -> object:
             return getattr(stub(channel), method)(request, timeout=seconds, metadata=self.headers)
 
-        return self._retry(attempt, self._request_timeout, changes)
+        return self._retry(attempt, timeout or self._request_timeout, changes, line)
 
     def _retry(
-        self, attempt: Callable[[grpc.Channel, float], T], timeout: float, changes: bool
+        self,
+        attempt: Callable[[grpc.Channel, float], T],
+        timeout: float,
+        changes: bool,
+        line: "Line | None" = None,
     ) -> T:
         deadline = time.monotonic() + timeout
         failures = 0
         while True:
             try:
-                with self.channel() as channel:
+                with (line or self).channel() as channel:
                     return attempt(channel, min(ATTEMPT_SECONDS, deadline - time.monotonic()))
             except TaffrailError as error:
                 failures += _errors.is_passing(error)
@@ -149,3 +161,24 @@ class Connection:
             channels = list(self._channels)
         for channel in channels:
             channel.close()
+
+
+class Line:
+    """Channel that serves calls until one fails, to save handshakes. For one thread at a time."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+        self._loan = contextlib.ExitStack()
+        self._channel: grpc.Channel | None = None
+
+    @contextlib.contextmanager
+    def channel(self) -> Iterator[grpc.Channel]:
+        kept, self._channel = self._channel, None
+        with self._loan as loan:  # a failure ends the loan, which translates it
+            channel = kept or loan.enter_context(self._connection.channel())
+            yield channel
+            self._channel, self._loan = channel, loan.pop_all()
+
+    def close(self) -> None:
+        self._channel = None
+        self._loan.close()

@@ -38,6 +38,7 @@ class Partition:
     taken: Position
     processed: Position
     stored: Position
+    from_offset: int  # end of the last transaction's records, or the assigned position
     seeks: int = 0  # not confirmed yet
     paused: bool = False
     revoked: bool = False
@@ -61,6 +62,7 @@ class Chunk:
     end: Position
     given: int = 0  # records that the application has got
     done: int = 0  # and finished
+    spanned: int = 0  # of the given records, those that a Span has
     interrupted: bool = False  # it must return the chunk after the current record
     void: bool = False  # a seek has replaced its positions
 
@@ -76,6 +78,22 @@ class Chunk:
         return Position(last.offset + 1, last.leader_epoch)
 
 
+@dataclass(eq=False)
+class Span:
+    """Records of one grant that a transaction commits."""
+
+    partition: Partition
+    first_offset: int
+    end: Position
+
+    def to_proto(self) -> api.GroupPosition:
+        position = self.partition.at(self.end)
+        # After an unclean election, the first record can be the lower one.
+        gap = sorted((self.partition.from_offset, self.first_offset))
+        position.from_offset, position.gap_end_offset = gap
+        return position
+
+
 class Inbox:
     """Decisions of a client of Consume, with or without a group (PROTOCOL.md)."""
 
@@ -83,9 +101,11 @@ class Inbox:
         self.partitions: dict[tuple[str, int], Partition] = {}
         self.current: Chunk | None = None
         self.leaving = False
+        self.transactional = False
         self._terms = terms
         self._auto_commit = auto_commit
         self._queue: deque[Chunk] = deque()
+        self._spans: dict[Partition, Span] = {}  # lost grants stay, so that the transaction aborts
         self._send: Callable[[api.ConsumeRequest], None] = _discard
 
     # The stream
@@ -139,14 +159,14 @@ class Inbox:
             del self.partitions[partition.granted.topic, partition.granted.partition]
         for partition, _ in self._find(changes.revoked):
             partition.revoked = True
-            if not self._interrupt(partition):
+            if not self._interrupt(partition) and partition not in self._spans:
                 self._release(partition)
         for granted in changes.assigned:
             if not self._find([granted]):  # a reader gets its partitions again on each stream
                 start = Position.of(granted)
                 granted.ClearField("metadata")
                 key = granted.topic, granted.partition
-                self.partitions[key] = Partition(granted, start, start, start, start)
+                self.partitions[key] = Partition(granted, start, start, start, start, start.offset)
 
     def _find(self, positions: Iterable[api.GroupPosition]) -> list[tuple[Partition, Position]]:
         return [
@@ -193,6 +213,7 @@ class Inbox:
 
     def finish(self) -> None:
         """Takes the current chunk back. Its finished records are processed; the rest is queued."""
+        self._extend_span()
         chunk, self.current = self.current, None
         if chunk is None or not self.holds(chunk.partition):
             return
@@ -202,12 +223,14 @@ class Inbox:
             if chunk.done < len(chunk.records):
                 rest = Chunk(partition, chunk.records[chunk.done :], reached, chunk.end)
                 self._queue.appendleft(rest)
-            if not self._auto_commit:
+            # A gap has no output, so it needs no transaction unless one has records before it.
+            is_free = self.transactional and not chunk.records and partition not in self._spans
+            if not self._auto_commit and not is_free:
                 self._send(api.ConsumeRequest(consumed=[partition.at(reached)]))
             elif chunk.done or not chunk.records:
                 partition.processed = reached
                 self._send(api.ConsumeRequest(commits=[partition.at(reached)]))
-        if partition.revoked:
+        if partition.revoked and partition not in self._spans:
             self._release(partition)
 
     def commit(self) -> list[tuple[Partition, Position]]:
@@ -249,6 +272,50 @@ class Inbox:
         self.finish()
         self.leaving = True
         self._send(api.ConsumeRequest(leave=True))
+
+    # Transactions
+
+    def use_transactions(self) -> None:
+        if self._auto_commit or self.transactional:
+            raise ValueError("expected a consumer with auto_commit=False that has no producer yet")
+        self.transactional = True
+
+    def _extend_span(self) -> None:
+        chunk = self.current
+        if self.transactional and chunk and chunk.given > chunk.spanned:
+            first, end = chunk.records[chunk.spanned].offset, chunk.position(chunk.given)
+            self._spans.setdefault(chunk.partition, Span(chunk.partition, first, end)).end = end
+            chunk.spanned = chunk.given
+
+    def spans(self) -> list[Span]:
+        """Returns the records that the application has got since the last transaction."""
+        self._extend_span()
+        return list(self._spans.values())
+
+    def transacted(self, spans: Iterable[Span]) -> None:
+        """Called after their commit. Only now are the records processed."""
+        for span in spans:
+            partition = span.partition
+            self._spans.pop(partition, None)
+            if not self.holds(partition):
+                continue
+            partition.processed, partition.from_offset = span.end, span.end.offset
+            if span.end.is_after(partition.stored):
+                partition.stored = span.end
+            self._send(api.ConsumeRequest(commits=[partition.at(span.end)]))
+            if partition.revoked and not self._interrupt(partition):
+                self._release(partition)
+
+    def rewind(self) -> None:
+        """Releases all partitions. They return under new grants, at the group's positions."""
+        if self.current:
+            self.current.interrupted = True
+        self.current = None
+        self._spans.clear()
+        for partition in list(self.partitions.values()):
+            partition.revoked = True
+            if not partition.released and not self.leaving:
+                self._release(partition)
 
 
 def _discard(request: api.ConsumeRequest) -> None:

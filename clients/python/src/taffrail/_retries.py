@@ -23,6 +23,7 @@ class Retries:
 
     def check(self) -> Steps[None]:
         """Fails before the first record if the last attempt could not be handled."""
+        self.subscription.refuse_with_transactions("run")
         if self.attempts < 1 or self.backoff < 0:
             raise ValueError("attempts must be at least 1, and backoff must not be negative")
         if self.dead_letter in self.subscription.terms.membership.topics:

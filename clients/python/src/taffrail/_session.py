@@ -13,11 +13,13 @@ from taffrail._inbox import Inbox
 from taffrail._producer import Producer
 from taffrail._settings import MemberOptions, Options, Settings, Start, Topics, start_position
 from taffrail._subscription import Subscription
+from taffrail._transactions import Writer
 from taffrail._waiting import Process, Steps, in_thread, result_of
 from taffrail.v1 import admin_service_pb2 as admin
 from taffrail.v1 import group_service_pb2 as groups
 from taffrail.v1.admin_service_pb2_grpc import AdminServiceStub
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
+from taffrail.v1.transaction_service_pb2 import OpenWriterRequest
 
 
 class Session:
@@ -33,6 +35,7 @@ class Session:
         self.connection = Connection(profile, self._settings.request_timeout)
         self.producer = Producer(self.connection, self._settings)
         self._subscriptions: set[Subscription] = set()
+        self._writers: set[Writer] = set()
 
     def open(self) -> Steps[None]:
         try:
@@ -63,6 +66,8 @@ class Session:
     def _leave(self) -> Steps[None]:
         for subscription in list(self._subscriptions):
             yield from subscription.close()
+        for writer in list(self._writers):
+            yield from writer.close()
 
     # Records
 
@@ -93,6 +98,18 @@ class Session:
     def _subscribe(self, terms: groups.ConsumeOpen, auto_commit: bool) -> Subscription:
         timeout = self._settings.request_timeout
         return Subscription(self.connection, terms, auto_commit, timeout, self._subscriptions)
+
+    def writer(self, group: "str | Controls", name: str, timeout: float) -> Writer:
+        if not 0.001 <= timeout <= 900:
+            raise ValueError(f"timeout must be 0.001 to 900 s, but is {timeout}")
+        terms = OpenWriterRequest(name=name, timeout_ms=int(timeout * 1000))
+        if isinstance(group, str):
+            terms.group_id, source = group, None
+        else:
+            source = group._subscription
+            source.use_transactions()
+            terms.group_id = source.terms.membership.group_id
+        return Writer(self.connection, terms, source, self._writers)
 
     # Administration
 
@@ -179,6 +196,7 @@ class Controls:
 
     def seek(self, topic: str, partition: int, offset: int) -> bool:
         """Continues a partition at an offset. The group's committed position never moves back."""
+        self._subscription.refuse_with_transactions("seek")
         if not 0 <= offset < 1 << 63:
             raise ValueError(f"the offset must not be negative, but is {offset}")
         return self._subscription.change(topic, partition, lambda to, each: to.seek(each, offset))

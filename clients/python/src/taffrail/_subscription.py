@@ -13,7 +13,7 @@ import grpc
 from taffrail import _errors
 from taffrail._connection import MAX_MESSAGE_BYTES, Connection, backoff
 from taffrail._errors import TaffrailError
-from taffrail._inbox import Chunk, Inbox, Partition
+from taffrail._inbox import Chunk, Inbox, Partition, Span
 from taffrail._records import ACCEPTED, decode
 from taffrail._waiting import Process, Signal, Steps, start_thread
 from taffrail.v1 import group_service_pb2 as api
@@ -89,6 +89,7 @@ class Subscription:
         return True
 
     def commit(self) -> Steps[None]:
+        self.refuse_with_transactions("commit")
         Process.require(self._connection.forks)
         deadline = time.monotonic() + self._request_timeout
         with self._lock:
@@ -165,6 +166,32 @@ class Subscription:
             if self._thread and self._thread is not threading.current_thread():
                 self._thread.join()  # it has no more to wait for
             self._registry.discard(self)
+
+    # Transactions
+
+    def use_transactions(self) -> None:
+        with self._lock:
+            if self._thread:
+                raise ValueError("create the producer before the consumer's loop begins")
+            self._inbox.use_transactions()
+
+    def refuse_with_transactions(self, method: str) -> None:
+        if self._inbox.transactional:
+            raise ValueError(
+                f"{method}() is not available, because transactions commit the records"
+            )
+
+    def spans(self) -> list[Span]:
+        with self._lock:
+            return self._inbox.spans()
+
+    def transacted(self, spans: Sequence[Span]) -> None:
+        with self._lock:
+            self._inbox.transacted(spans)
+
+    def rewind(self) -> None:
+        with self._lock:
+            self._inbox.rewind()
 
     # The thread
 

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Client for asyncio. It has the names of `taffrail.Client`, which describes them."""
 
+import contextlib
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Mapping, Sequence
 from typing import Self, Unpack
@@ -15,11 +16,20 @@ from taffrail._retries import Retries
 from taffrail._session import Controls, Session
 from taffrail._settings import MemberOptions, Options, Start, Topics
 from taffrail._subscription import TURN_SECONDS, Subscription
+from taffrail._transactions import Transaction, Writer
 from taffrail._waiting import run_async
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
 
-__all__ = ["Client", "Consumer", "Delivery", "Reader", "connect"]
+__all__ = [
+    "Client",
+    "Consumer",
+    "Delivery",
+    "Reader",
+    "Transaction",
+    "TransactionalProducer",
+    "connect",
+]
 
 
 def connect(bootstrap: str | None = None, **options: Unpack[Options]) -> "Client":
@@ -116,6 +126,26 @@ async def _handle(
             return
 
 
+class TransactionalProducer:
+    """Source of transactions. With a consumer, use it only in the task of that one's loop."""
+
+    def __init__(self, writer: Writer) -> None:
+        self._writer = writer
+
+    @contextlib.asynccontextmanager
+    async def transaction(self) -> AsyncIterator[Transaction]:
+        transaction = Transaction()
+        try:
+            yield transaction
+        except BaseException:
+            self._writer.abort(transaction)
+            raise
+        await run_async(self._writer.commit(transaction))
+
+    async def close(self) -> None:
+        await run_async(self._writer.close())
+
+
 class Client:
     """Connection to a cluster, for all tasks. Use it in `async with`."""
 
@@ -165,6 +195,11 @@ class Client:
 
     def consume(self, topics: Topics, group: str, **options: Unpack[MemberOptions]) -> Consumer:
         return Consumer(self._session.member(topics, group, options), self._producer)
+
+    def transactional_producer(
+        self, group: str | Consumer, *, name: str = "", timeout: float = 10
+    ) -> TransactionalProducer:
+        return TransactionalProducer(self._session.writer(group, name, timeout))
 
     def read(
         self,

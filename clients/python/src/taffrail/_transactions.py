@@ -1,0 +1,165 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Transactions: their buffer, and the writer that commits them (PROTOCOL.md)."""
+
+import contextlib
+import threading
+from typing import Any
+
+from taffrail import _errors
+from taffrail._connection import Connection, Line
+from taffrail._errors import TaffrailError
+from taffrail._records import Data, Headers, prepare
+from taffrail._subscription import Subscription
+from taffrail._waiting import Process, Steps, in_thread, result_of
+from taffrail.v1 import transaction_service_pb2 as api
+from taffrail.v1.transaction_service_pb2_grpc import TransactionServiceStub
+
+_CLOSE_SECONDS = 3.0  # the cluster closes an unused writer by itself later
+
+
+class Transaction:
+    """Records that become readable together or not at all. For one thread or task."""
+
+    def __init__(self) -> None:
+        self._request: api.TransactRequest | None = api.TransactRequest()
+        self._last: tuple[str, int | None] | None = None
+
+    def send(
+        self,
+        topic: str,
+        value: Data | None,
+        *,
+        key: Data | None = None,
+        headers: Headers | None = None,
+        partition: int | None = None,
+        timestamp_ms: int | None = None,
+    ) -> None:
+        """Adds a record. It never waits, so it is no coroutine with asyncio either."""
+        if self._request is None:
+            raise RuntimeError("the transaction has ended: send inside its `with` block")
+        key, value, encoded, time_ms, _ = prepare(value, key, headers, timestamp_ms)
+        entries = self._request.records
+        if self._last != (topic, partition):
+            entries.add(topic=topic, partition=partition)
+            self._last = topic, partition
+        entries[-1].records.add(key=key, value=value, headers=encoded, timestamp_ms=time_ms)
+
+    def _end(self) -> api.TransactRequest:
+        request, self._request = self._request, None
+        assert request is not None
+        return request
+
+
+class Writer:
+    """Committer of transactions, which opens a new writer after each failure. Thread-safe.
+
+    Its calls run on threads, so they continue when the application stops waiting.
+    """
+
+    def __init__(
+        self,
+        connection: Connection,
+        terms: api.OpenWriterRequest,
+        source: Subscription | None,
+        registry: set["Writer"],
+    ) -> None:
+        self._connection = connection
+        self._line = Line(connection)
+        self._terms = terms
+        self._source = source
+        self._registry = registry
+        self._lock = threading.Lock()  # held during calls, because each number is for one request
+        self._writer: api.Writer | None = None
+        self._number = 0
+
+    def commit(self, transaction: Transaction) -> Steps[None]:
+        Process.require(self._connection.forks)
+        request = transaction._end()
+        spans = self._source.spans() if self._source else []
+        request.positions.extend(span.to_proto() for span in spans)
+        if not request.records and not spans:
+            return
+        try:
+            yield from result_of(in_thread(lambda: self._commit(request)))
+        except BaseException:  # also a cancellation: under new grants, both outcomes are safe
+            self._rewind()
+            raise
+        if self._source:
+            self._source.transacted(spans)
+
+    def abort(self, transaction: Transaction) -> None:
+        transaction._end()
+        self._rewind()
+
+    def _rewind(self) -> None:
+        if self._source:
+            self._source.rewind()
+
+    def close(self) -> Steps[None]:
+        """Closes the present writer. A later transaction opens another."""
+        if Process.forks == self._connection.forks:
+            yield from result_of(in_thread(self._close))
+
+    # On threads
+
+    def _call(self, request: object, timeout: float | None = None) -> Any:  # noqa: ANN401
+        method = type(request).__name__.removesuffix("Request")
+        changes = isinstance(request, api.TransactRequest)
+        line = self._line if self._writer else None
+        stub = TransactionServiceStub
+        return self._connection.call(stub, method, request, changes, timeout, line)
+
+    def _commit(self, request: api.TransactRequest) -> None:
+        with self._lock:
+            request.writer.CopyFrom(self._writer or self._open())
+            request.number = self._number
+            try:
+                self._call(request)
+                self._number += 1
+            except TaffrailError as error:
+                self._drop()
+                self._settle(request, error)
+
+    def _open(self) -> api.Writer:
+        if self._source:
+            self._terms.member_id = self._source.terms.membership.member_id
+        writer: api.Writer = self._call(self._terms).writer
+        self._writer, self._number, self._terms.replaces = writer, 0, writer.producer_id
+        self._registry.add(self)
+        return writer
+
+    def _drop(self) -> None:
+        self._writer = None
+        self._line.close()
+        self._registry.discard(self)
+
+    def _settle(self, request: api.TransactRequest, error: TaffrailError) -> None:
+        """Returns if the transaction is committed despite the error. Otherwise, raises."""
+        if error.reason == "TRANSACTION_ABORTED":
+            raise _errors.with_outcome(error, False) from None
+        if error.reason == "UNKNOWN_PRODUCER" and not error.maybe_stored:  # it was idle for long
+            raise _not_committed(error) from None
+        try:
+            closed = self._call(api.CloseWriterRequest(writer=request.writer))
+        except TaffrailError:
+            raise _errors.with_outcome(error, True) from None
+        if closed.committed_count <= request.number:
+            raise _not_committed(error) from None
+
+    def _close(self) -> None:
+        with self._lock, contextlib.suppress(TaffrailError):
+            writer = self._writer
+            self._drop()
+            if writer:
+                self._call(api.CloseWriterRequest(writer=writer), _CLOSE_SECONDS)
+
+
+def _not_committed(error: TaffrailError) -> TaffrailError:
+    """Keeps a final reason, so that a loop does not repeat the transaction forever."""
+    if error.reason == "REQUEST_TOO_LARGE":
+        message = f"a transaction must fit into one request, so commit more often: {error.message}"
+        return TaffrailError(message, "INVALID_ARGUMENT", "TRANSACTION_TOO_LARGE", error.metadata)
+    if _errors.is_passing(error) or error.reason == "UNKNOWN_PRODUCER":
+        message = f"the transaction is aborted: {error.message}"
+        return TaffrailError(message, "ABORTED", "TRANSACTION_ABORTED", {"cause": error.reason})
+    return _errors.with_outcome(error, False)

@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests the outcomes of commits with a scripted connection, and the API against a node."""
+
+import os
+import unittest
+import uuid
+
+import taffrail
+from taffrail import TaffrailError
+from taffrail._transactions import Transaction, Writer
+from taffrail._waiting import Process, run
+from taffrail.v1 import transaction_service_pb2 as api
+
+NODE = os.environ.get("TAFFRAIL_TEST_NODE")
+SILENCE = TaffrailError("no answer", "UNAVAILABLE", maybe_stored=True)
+
+
+class ScriptedConnection:
+    forks = Process.forks
+
+    def __init__(self, *answers):
+        self.answers = [api.OpenWriterResponse(writer={"producer_id": -7}), *answers]
+        self.requests = []
+
+    def call(self, stub, method, request, *options):
+        self.requests.append(type(request).FromString(request.SerializeToString()))
+        if isinstance(answer := self.answers.pop(0), Exception):
+            raise answer
+        return answer
+
+
+class OutcomeTest(unittest.TestCase):
+    def commit(self):
+        transaction = Transaction()
+        transaction.send("t", "v")
+        try:
+            run(self.writer.commit(transaction))
+        except TaffrailError as error:
+            return error.reason, error.maybe_stored
+
+    def outcome(self, *answers):
+        self.connection = ScriptedConnection(*answers)
+        self.writer = Writer(self.connection, api.OpenWriterRequest(), None, set())
+        return self.commit()
+
+    def test_closing_the_writer_tells_the_outcome(self):
+        self.assertIsNone(self.outcome(SILENCE, api.CloseWriterResponse(committed_count=1)))
+        aborted = self.outcome(SILENCE, api.CloseWriterResponse())
+        self.assertEqual(("TRANSACTION_ABORTED", False), aborted)
+        self.assertEqual(("UNAVAILABLE", True), self.outcome(SILENCE, SILENCE))
+
+    def test_a_forgotten_writer_is_replaced(self):
+        forgotten = TaffrailError("unknown", "FAILED_PRECONDITION", "UNKNOWN_PRODUCER")
+        opened = api.OpenWriterResponse(writer={"producer_id": -8})
+        outcome = self.outcome(forgotten, opened, api.TransactResponse())
+        self.assertEqual((("TRANSACTION_ABORTED", False), None), (outcome, self.commit()))
+        opening, committing = self.connection.requests[-2:]
+        self.assertEqual((-7, -8), (opening.replaces, committing.writer.producer_id))
+
+
+@unittest.skipUnless(NODE, "TAFFRAIL_TEST_NODE names no node")
+class TransactionsTest(unittest.TestCase):
+    def setUp(self):
+        self.client = self.enterContext(taffrail.connect(NODE))
+        self.topic = f"python-{uuid.uuid4()}"
+        self.client.create_topic(self.topic, 1)
+
+    def test_a_transaction_above_the_request_limit_says_so(self):
+        producer = self.client.transactional_producer(self.topic)
+        refusal = self.assertRaisesRegex(TaffrailError, "TRANSACTION_TOO_LARGE.*commit more often")
+        with refusal, producer.transaction() as tx:
+            for _ in range(40):
+                tx.send(self.topic, bytes(500_000))
+        self.assertRaises(RuntimeError, tx.send, self.topic, "late")
+        with producer.transaction() as tx:
+            tx.send(self.topic, "small")
+        self.assertEqual(b"small", next(iter(self.client.read(self.topic))).value)
+
+    def test_a_missing_topic_is_named_as_the_cause(self):
+        producer = self.client.transactional_producer(self.topic)
+        with self.assertRaises(TaffrailError) as caught, producer.transaction() as tx:
+            tx.send("misspelt", "v")
+        self.assertEqual("UNKNOWN_TOPIC", caught.exception.metadata["cause"])
+
+    def test_only_transactions_commit_the_records_of_their_consumer(self):
+        automatic = self.client.consume(self.topic, self.topic)
+        self.assertRaises(ValueError, self.client.transactional_producer, automatic)
+        consumer = self.client.consume(self.topic, self.topic, auto_commit=False)
+        self.client.transactional_producer(consumer)
+        self.assertRaises(ValueError, self.client.transactional_producer, consumer)
+        self.assertRaises(ValueError, consumer.commit)
+        self.assertRaises(ValueError, consumer.seek, self.topic, 0, 0)
+        self.assertRaises(ValueError, consumer.run, print)
+
+    def test_a_loop_over_single_records_repeats_only_the_aborted_one(self):
+        self.client.append(self.topic, [taffrail.NewRecord(value) for value in "abc"])
+        consumer = self.client.consume(self.topic, self.topic, auto_commit=False)
+        producer = self.client.transactional_producer(consumer)
+        seen = b""
+        for record in consumer:
+            seen += record.value
+            try:
+                with producer.transaction():
+                    if seen == b"ab":
+                        raise KeyError
+            except KeyError:
+                continue
+            if record.value == b"c":
+                break
+        self.assertEqual(b"abbc", seen)
+        group = self.client.describe_group(self.topic)
+        self.assertEqual(3, group.partitions[0].position.position.offset)
