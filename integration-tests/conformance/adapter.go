@@ -4,6 +4,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -22,6 +23,7 @@ type object = map[string]any
 type newRecord struct {
 	Key, Value  []byte
 	Text        *string
+	Topic       string
 	Headers     [][2]string
 	Partition   *int32
 	TimestampMs *int64
@@ -34,10 +36,10 @@ func (m millis) duration() time.Duration { return time.Duration(m) * time.Millis
 type command struct {
 	ID                                  int
 	Op, Client, Topic, Group, Member    string
-	Bootstrap                           string
+	Bootstrap, Writer, Name, Output     string
 	Records                             []newRecord
 	Wait                                *bool
-	Manual, HoldAll                     bool
+	Manual, HoldAll, Abort              bool
 	Partition                           int32
 	Start, Offset, ExpectedOffset       int64
 	PauseMs, HandlerMs, RejoinTimeoutMs millis
@@ -62,9 +64,9 @@ type member struct {
 }
 
 var (
-	background       = context.Background()
-	clients, members sync.Map
-	printing         sync.Mutex
+	background                = context.Background()
+	clients, members, writers sync.Map
+	printing                  sync.Mutex
 )
 
 func main() {
@@ -115,6 +117,8 @@ func carryOut(client *taffrail.Client, c command) (object, error) {
 	case "append":
 		stored, err := client.AppendAt(background, c.Topic, 0, c.ExpectedOffset, toRecords(c)...)
 		return object{"offset": stored.Offset}, err
+	case "transact":
+		return object{}, transact(client, c)
 	case "read":
 		return read(client, c)
 	case "resources":
@@ -203,6 +207,25 @@ func send(client *taffrail.Client, c command) object {
 	return object{"results": results}
 }
 
+func transact(client *taffrail.Client, c command) error {
+	producer, _ := writers.LoadOrStore(c.Writer, client.NewTransactionalProducer(c.Group, taffrail.TransactionOptions{Name: c.Name}))
+	err := producer.(*taffrail.TransactionalProducer).Transact(background, func(tx *taffrail.Transaction) error {
+		for i, record := range toRecords(c) {
+			if err := tx.Send(cmp.Or(c.Records[i].Topic, c.Topic), record); err != nil {
+				return err
+			}
+		}
+		if c.Abort {
+			return taffrail.ErrAbort
+		}
+		return nil
+	})
+	if errors.Is(err, taffrail.ErrAbort) {
+		return nil
+	}
+	return err
+}
+
 func read(client *taffrail.Client, c command) (object, error) {
 	options := taffrail.ReadOptions{UntilEnd: true, Start: taffrail.AtOffset(c.Start)}
 	if c.Start < 0 {
@@ -232,7 +255,7 @@ func (m *member) carryOut(c command) error {
 	isOwned := true
 	switch c.Op {
 	case "consume":
-		if err := m.Run(m.life, m.handler(c)); !errors.Is(err, context.Canceled) {
+		if err := m.run(c); !errors.Is(err, context.Canceled) {
 			return err
 		}
 	case "stop":
@@ -250,6 +273,24 @@ func (m *member) carryOut(c command) error {
 		return errors.New("the member does not have the partition")
 	}
 	return nil
+}
+
+func (m *member) run(c command) error {
+	handle := m.handler(c)
+	if c.Output == "" {
+		return m.Run(m.life, handle)
+	}
+	return m.RunTransactions(m.life, taffrail.TransactionOptions{}, func(ctx context.Context, tx *taffrail.Transaction, records []taffrail.Record) error {
+		for _, r := range records {
+			if err := tx.Send(c.Output, taffrail.Record{Key: r.Key, Value: r.Value}); err != nil {
+				return err
+			}
+			if handle(ctx, &r) != nil {
+				return taffrail.ErrAbort
+			}
+		}
+		return nil
+	})
 }
 
 func (m *member) handler(c command) taffrail.Handler {

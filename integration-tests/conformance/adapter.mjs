@@ -7,6 +7,7 @@ import { connect, TaffrailError } from "taffrail";
 
 const clients = new Map();
 const members = new Map();
+const writers = new Map();
 
 const emit = (line) => console.log(JSON.stringify(line));
 const data = (text) => (typeof text === "string" ? Buffer.from(text, "base64") : null);
@@ -56,12 +57,23 @@ const operations = {
   },
   append: (client, { topic, records, expectedOffset }) =>
     client.append(topic, records.map(toRecord), { expectedOffset }),
+  transact(client, { writer, group, name, topic, records, abort }) {
+    if (!writers.has(writer)) writers.set(writer, client.transactionalProducer(group, { name }));
+    return writers.get(writer).transaction((tx) => {
+      for (const record of records)
+        tx.send(record.topic ?? topic, toRecord(record), { partition: record.partition });
+      if (abort) tx.abort();
+    });
+  },
   async read(client, { topic, start }) {
     const records = [];
     for await (const record of client.read(topic, { start, untilEnd: true })) records.push(reported(record));
     return { records };
   },
-  async consume(client, { member, topic, group, manual, rejoinTimeoutMs, retry, handlerMs, holdAll }) {
+  async consume(
+    client,
+    { member, topic, group, manual, rejoinTimeoutMs, retry, handlerMs, holdAll, output },
+  ) {
     const consumer = client.consume(topic, { group, autoCommit: !manual, rejoinTimeoutMs });
     const released = new Promise((release) => members.set(member, { consumer, release }));
     let hasFailed = false;
@@ -82,7 +94,18 @@ const operations = {
       if (handlerMs) await sleep(handlerMs);
       report("done");
     }
-    if (retry) await consumer.run(handle, retry);
+    async function transform(tx, records) {
+      for (const record of records) {
+        tx.send(output, { key: record.key, value: record.value });
+        try {
+          await handle(record);
+        } catch {
+          return tx.abort();
+        }
+      }
+    }
+    if (output) await consumer.runTransactions(transform);
+    else if (retry) await consumer.run(handle, retry);
     else for await (const record of consumer) await handle(record);
   },
   stop: (_, { member }) => members.get(member).consumer.stop(),

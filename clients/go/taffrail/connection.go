@@ -11,6 +11,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -30,6 +31,7 @@ const (
 	socketBytes     = 256 << 10 // for one system call; gRPC's default is 32 KiB
 	windowBytes     = 16 << 20  // above what a consumer reads ahead, so that only the broker paces it
 	attemptTimeout  = 10 * time.Second
+	spareLifetime   = 5 * time.Second // an idle connection may break unnoticed
 	clusterIDHeader = "taffrail-cluster-id"
 )
 
@@ -37,7 +39,7 @@ var tokenPattern = regexp.MustCompile(`^[!-~]+$`)
 
 // connection chooses the broker to talk to. Each call and each stream has a channel of its own. So
 // it resolves the name and reads the credentials again, and can leave a broker without disturbing
-// the others.
+// the others. Only transactions reuse a channel, because they make many calls in a row.
 type connection struct {
 	addresses []string
 	files     Credentials
@@ -45,7 +47,17 @@ type connection struct {
 	clusterID string // set once, by greet
 	current   atomic.Int32
 	life      context.Context // ends when the client is closed
-	close     context.CancelFunc
+	end       context.CancelFunc
+
+	mu    sync.Mutex
+	spare spare
+}
+
+// spare is a channel whose last call has succeeded.
+type spare struct {
+	channel *grpc.ClientConn // nil if there is none
+	index   int32
+	since   time.Time
 }
 
 // An attempt uses a channel once. It returns gRPC's errors as they are.
@@ -57,8 +69,37 @@ func newConnection(addresses []string, files Credentials, timeout time.Duration)
 		return nil, err
 	}
 	c.current.Store(rand.N(int32(len(addresses)))) // spreads the clients
-	c.life, c.close = context.WithCancel(context.Background())
+	c.life, c.end = context.WithCancel(context.Background())
 	return c, nil
+}
+
+func (c *connection) close() {
+	c.end()
+	c.keep(spare{})
+}
+
+// keep replaces the spare channel.
+func (c *connection) keep(next spare) {
+	c.mu.Lock()
+	if c.life.Err() == nil || next.channel == nil {
+		c.spare, next = next, c.spare
+	}
+	c.mu.Unlock()
+	if next.channel != nil {
+		next.channel.Close()
+	}
+}
+
+// borrow returns the spare channel if that may be reused, or else a new one.
+func (c *connection) borrow(index int32, reuse bool) (*grpc.ClientConn, error) {
+	c.mu.Lock()
+	if found := c.spare; reuse && found.channel != nil && found.index == index && time.Since(found.since) < spareLifetime {
+		c.spare = spare{}
+		c.mu.Unlock()
+		return found.channel, nil
+	}
+	c.mu.Unlock()
+	return c.open(index)
 }
 
 // greet waits until a broker answers, and keeps all later calls in its cluster.
@@ -75,10 +116,14 @@ func (c *connection) greet(ctx context.Context, timeout time.Duration) *Error {
 
 // retry makes a unary call, and repeats it after passing failures.
 func (c *connection) retry(ctx context.Context, timeout time.Duration, changes bool, call attempt) *Error {
+	return repeat(ctx, timeout, changes, func(ctx context.Context) *Error { return c.use(ctx, call) })
+}
+
+func repeat(ctx context.Context, timeout time.Duration, changes bool, once func(context.Context) *Error) *Error {
 	deadline := time.Now().Add(timeout)
 	for failures := 0; ; {
 		limited, cancel := context.WithTimeout(ctx, min(attemptTimeout, time.Until(deadline)))
-		err := c.use(limited, call)
+		err := once(limited)
 		cancel()
 		if err == nil {
 			return nil
@@ -100,12 +145,22 @@ func (c *connection) retry(ctx context.Context, timeout time.Duration, changes b
 
 // use lends a channel, and translates its errors. It moves on after a failure of the broker.
 func (c *connection) use(ctx context.Context, call attempt) *Error {
+	return c.lend(ctx, false, call)
+}
+
+func (c *connection) lend(ctx context.Context, reuse bool, call attempt) (failure *Error) {
 	index := c.current.Load()
-	channel, err := c.open(index)
+	channel, err := c.borrow(index, reuse)
 	if err != nil { // a file may be missing while it is being renewed
 		return newError(codes.Unavailable, "", "%v", err)
 	}
-	defer channel.Close()
+	defer func() {
+		if reuse && failure == nil {
+			c.keep(spare{channel, index, time.Now()})
+		} else {
+			channel.Close()
+		}
+	}()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(c.life, cancel)()
@@ -122,7 +177,7 @@ func (c *connection) use(ctx context.Context, call attempt) *Error {
 		return errClosed()
 	}
 	found := status.Convert(err)
-	failure := fromStatus(found)
+	failure = fromStatus(found)
 	if len(found.Details()) == 0 {
 		failure.Message = c.addresses[index] + ": " + failure.Message
 	}

@@ -31,6 +31,8 @@ type Consumer struct {
 	group        string
 	topics       []string
 	started      atomic.Bool
+	// transactional rules out Commit and Seek, which commit records without their output.
+	transactional atomic.Bool
 }
 
 // NewConsumer returns a member of a group, which joins in [Consumer.Run].
@@ -112,12 +114,24 @@ func (c *Consumer) RunBatches(ctx context.Context, handle func(context.Context, 
 }
 
 func (c *Consumer) run(ctx context.Context, process func(*chunk) error) error {
+	if err := c.start(false); err != nil {
+		return err
+	}
+	return c.deliver(ctx, process)
+}
+
+func (c *Consumer) start(transactional bool) error {
 	if c.started.Swap(true) {
 		return errors.New("taffrail: a consumer runs once; create another")
 	}
-	if err := c.client.subscribe(c.subscription); err != nil {
-		return err
+	if transactional {
+		c.transactional.Store(true)
+		c.subscription.locked(func(in *inbox) { in.autoCommit = false })
 	}
+	return c.client.subscribe(c.subscription)
+}
+
+func (c *Consumer) deliver(ctx context.Context, process func(*chunk) error) error {
 	defer c.client.unsubscribe(context.WithoutCancel(ctx), c.subscription)
 	for {
 		current, err := c.subscription.next(ctx)
@@ -134,7 +148,12 @@ func (c *Consumer) run(ctx context.Context, process func(*chunk) error) error {
 
 // Commit commits all records that the handler has got, and waits until the group has stored that.
 // Partitions that this member has lost are left out; their next owner repeats the records.
-func (c *Consumer) Commit(ctx context.Context) error { return c.subscription.commit(ctx) }
+func (c *Consumer) Commit(ctx context.Context) error {
+	if c.transactional.Load() {
+		return errors.New("taffrail: only transactions commit the records of this consumer")
+	}
+	return c.subscription.commit(ctx)
+}
 
 // Assignment returns the partitions that this member reads, in ascending order.
 func (c *Consumer) Assignment() (owned []TopicPartition) {
@@ -162,8 +181,9 @@ func (c *Consumer) Resume(topic string, partition int32) bool {
 }
 
 // Seek continues a partition at an offset. The group's committed position never moves back.
+// It reports false if this member does not have the partition, or runs transactions.
 func (c *Consumer) Seek(topic string, partition int32, offset int64) bool {
-	return c.subscription.change(TopicPartition{topic, partition}, func(in *inbox, h *holding) {
+	return !c.transactional.Load() && c.subscription.change(TopicPartition{topic, partition}, func(in *inbox, h *holding) {
 		in.seek(h, max(offset, 0))
 	})
 }

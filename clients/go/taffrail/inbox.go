@@ -82,6 +82,15 @@ func (c *chunk) position(count int) position {
 	return position{last.offset + 1, last.leaderEpoch}
 }
 
+// span returns the position that a transaction commits for all records of the chunk.
+func (c *chunk) span() []*pb.GroupPosition {
+	// After an unclean election, the first record can be the lower one.
+	from, first := c.holding.processed.offset, c.entries[0].offset
+	span := c.holding.at(c.end)
+	span[0].FromOffset, span[0].GapEndOffset = proto.Int64(min(from, first)), max(from, first)
+	return span
+}
+
 // inbox makes the decisions of a client of Consume, with or without a group (PROTOCOL.md). It does
 // no I/O, and has no lock of its own.
 type inbox struct {
@@ -269,6 +278,26 @@ func (in *inbox) commit() map[*holding]position {
 		in.send(request)
 	}
 	return wanted
+}
+
+// transacted notes that a transaction has committed all records of the chunk.
+func (in *inbox) transacted(c *chunk) {
+	c.done.Store(int32(len(c.entries)))
+	if h := c.holding; in.holds(h) {
+		h.processed, h.stored = c.end, c.end
+		in.send(&pb.ConsumeRequest{Commits: h.at(c.end)})
+	}
+}
+
+// rewind releases all partitions. They return under new grants, at the group's positions.
+func (in *inbox) rewind() {
+	in.current, in.queue = nil, nil
+	for _, h := range in.holdings {
+		if !h.released {
+			h.revoked = true
+			in.release(h)
+		}
+	}
 }
 
 func (in *inbox) pause(h *holding) {

@@ -66,6 +66,12 @@ func (s *subscription) unlock() {
 	s.mu.Unlock()
 }
 
+func (s *subscription) locked(work func(*inbox)) {
+	s.mu.Lock()
+	defer s.unlock()
+	work(&s.inbox)
+}
+
 // until waits for a condition, which it checks with the lock held.
 func (s *subscription) until(ctx context.Context, condition func() bool) bool {
 	for {

@@ -27,7 +27,9 @@ import { Producer } from "./producer.js";
 import { resolveProfile } from "./profile.js";
 import type { NewRecord, Stored } from "./records.js";
 import { Subscription } from "./subscription.js";
+import { TransactionalProducer } from "./transaction.js";
 import { unlessAborted } from "./waiting.js";
+import { Writer } from "./writer.js";
 
 const DEFAULTS: options.Settings = {
   compression: "none",
@@ -140,6 +142,14 @@ export class Client implements AsyncDisposable {
     return unlessAborted(this.#producer.flush(), signal);
   }
 
+  /**
+   * Returns a producer whose transactions the coordinator of a group decides. The group need not exist.
+   * To transform records, see `Consumer.runTransactions`.
+   */
+  transactionalProducer(group: string, given: options.TransactionOptions = {}): TransactionalProducer {
+    return new TransactionalProducer(new Writer(this.#connection, group, given));
+  }
+
   /** Returns a member of a group, which shares the partitions with the other members. */
   consume(topics: string | string[], given: options.ConsumeOptions): Consumer {
     const membership = {
@@ -154,6 +164,7 @@ export class Client implements AsyncDisposable {
     return new Consumer(
       this.#subscribe({ membership }, given.autoCommit ?? true, given.signal),
       this.#producer,
+      this.#connection,
     );
   }
 

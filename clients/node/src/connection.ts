@@ -21,6 +21,7 @@ import { onAbort, Signal } from "./waiting.js";
 export const MAX_MESSAGE_BYTES = 256 << 20;
 export const ATTEMPT_MS = 10_000;
 const HANDSHAKE_MS = 3_000;
+const SPARE_MS = 5_000; // an idle connection may break unnoticed
 const CLUSTER_ID = "taffrail-cluster-id";
 const OPTIONS: grpc.ChannelOptions = {
   "grpc.primary_user_agent": "taffrail-node",
@@ -157,12 +158,15 @@ function channelCredentials({ tlsCa, tlsCert, tlsKey, tokenFile }: Credentials):
 /**
  * Choice of the broker to talk to. Each call and each stream has a channel of its own. So it resolves
  * the name and reads the credentials again, and can leave a broker without disturbing the others.
+ * Only transactions reuse a channel, because they make many calls in a row.
  */
 export class Connection {
   readonly #metadata = new grpc.Metadata();
   readonly #channels = new Set<Channel>();
   readonly #closing = new Signal();
   #current: number;
+  /** Channel whose last call has succeeded. While it is idle, it does not keep the process alive. */
+  #spare?: { channel: Channel; index: number; since: number };
   #closed = false;
 
   constructor(
@@ -193,18 +197,29 @@ export class Connection {
     );
   }
 
+  /** Like `call`, but reuses the channel. Its errors do not say whether the call had an effect. */
+  callOften<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+  ): Promise<MessageShape<O>> {
+    const attempt = (channel: Channel, leftMs: number): Promise<MessageShape<O>> =>
+      channel.unary(method, request, leftMs);
+    return this.#retry(this.requestTimeoutMs, false, undefined, attempt, true);
+  }
+
   async #retry<T>(
     timeoutMs: number,
     changes: boolean,
     signal: AbortSignal | undefined,
     attempt: (channel: Channel, leftMs: number) => Promise<T>,
+    reuse = false,
   ): Promise<T> {
     const deadline = performance.now() + timeoutMs;
     for (let failures = 0; ;) {
       signal?.throwIfAborted();
       try {
         const leftMs = Math.min(ATTEMPT_MS, deadline - performance.now());
-        return await this.use((channel) => attempt(channel, leftMs), signal);
+        return await this.use((channel) => attempt(channel, leftMs), signal, reuse);
       } catch (error) {
         signal?.throwIfAborted();
         if (!(error instanceof TaffrailError)) throw error;
@@ -219,15 +234,17 @@ export class Connection {
   }
 
   /** Lends a channel. Moves on to the next address after a failure of its broker. */
-  async use<T>(work: (channel: Channel) => Promise<T>, signal?: AbortSignal): Promise<T> {
+  async use<T>(work: (channel: Channel) => Promise<T>, signal?: AbortSignal, reuse = false): Promise<T> {
     if (this.#closed) throw closed();
     const index = this.#current;
-    const channel = this.#open(this.profile.addresses[index] as string);
+    const channel = (reuse && this.#takeSpare(index)) || this.#open(this.profile.addresses[index] as string);
     const handshake = setTimeout(() => channel.cancelUnlessConnected(), HANDSHAKE_MS);
     const forget = onAbort(signal, () => channel.cancel("the call was aborted"));
     this.#channels.add(channel);
     try {
-      return await work(channel);
+      const result = await work(channel);
+      if (reuse && !this.#closed) this.#spare ??= { channel, index, since: performance.now() };
+      return result;
     } catch (error) {
       if (this.#closed) throw closed();
       if (error instanceof TaffrailError && isPassing(error) && error.reason !== "RECONNECT") {
@@ -238,8 +255,16 @@ export class Connection {
       forget();
       clearTimeout(handshake);
       this.#channels.delete(channel);
-      channel.close();
+      if (this.#spare?.channel !== channel) channel.close();
     }
+  }
+
+  #takeSpare(index: number): Channel | undefined {
+    const spare = this.#spare;
+    this.#spare = undefined;
+    if (spare?.index === index && performance.now() - spare.since < SPARE_MS) return spare.channel;
+    spare?.channel.close();
+    return undefined;
   }
 
   #open(address: string): Channel {
@@ -263,6 +288,8 @@ export class Connection {
   /** Cancels all calls and streams. */
   close(): void {
     this.#closed = true;
+    this.#spare?.channel.close();
+    this.#spare = undefined;
     this.#closing.notify();
     this.#channels.forEach((channel) => channel.cancel("the client is closed"));
   }

@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 import { prepare } from "./codec.js";
+import type { Connection } from "./connection.js";
+import { asFailure, backoffMs as delayMs } from "./errors.js";
 import type { Chunk } from "./inbox.js";
-import type { Abortable, RetryOptions } from "./options.js";
+import type { Abortable, RetryOptions, TransactionOptions } from "./options.js";
 import type { Producer } from "./producer.js";
 import type { ConsumedRecord } from "./records.js";
 import type { Subscription } from "./subscription.js";
+import { Transaction } from "./transaction.js";
 import { unlessAborted } from "./waiting.js";
+import { Writer } from "./writer.js";
 
 const TURN_MS = 250; // after which a part of a response is committed
 const MAX_BACKOFF_MS = 30_000;
 const MAX_ERROR_BYTES = 1_000;
 
 type Handler = (record: ConsumedRecord) => unknown;
+type TransactionHandler = (transaction: Transaction, records: ConsumedRecord[]) => unknown;
 
 /** Records for one loop. Leaving the loop closes the reader. */
 export class Reader implements AsyncIterable<ConsumedRecord> {
@@ -66,18 +71,22 @@ export class Reader implements AsyncIterable<ConsumedRecord> {
 /** Member of a group. It joins when the loop begins. */
 export class Consumer extends Reader {
   readonly #producer: Producer;
+  readonly #connection: Connection;
+  #transactional = false;
 
   /** @internal */
-  constructor(subscription: Subscription, producer: Producer) {
+  constructor(subscription: Subscription, producer: Producer, connection: Connection) {
     super(subscription);
     this.#producer = producer;
+    this.#connection = connection;
   }
 
   /**
    * Commits all records that were yielded, and waits until the group has stored that. Partitions that
    * this member has lost are left out; their next owner repeats the records.
    */
-  commit({ signal }: Abortable = {}): Promise<void> {
+  async commit({ signal }: Abortable = {}): Promise<void> {
+    this.#refuseInTransactions("commit");
     return unlessAborted(this.subscription.commit(), signal);
   }
 
@@ -101,6 +110,7 @@ export class Consumer extends Reader {
   /** Continues a partition at an offset. The group's committed position never moves back. */
   seek(topic: string, partition: number, offset: number): boolean {
     if (!Number.isSafeInteger(offset) || offset < 0) throw new RangeError(`${offset} is not an offset`);
+    this.#refuseInTransactions("seek");
     return this.subscription.change(topic, partition, (holding) =>
       this.subscription.inbox.seek(holding, offset),
     );
@@ -130,6 +140,52 @@ export class Consumer extends Reader {
     } finally {
       await this.close();
     }
+  }
+
+  /**
+   * Calls the handler with lists of one partition's records, until `stop` or the signal. Commits each
+   * call's records and output in one transaction. So each record takes effect exactly once, although
+   * the handler may get it again: after an abort, the consumer continues at the group's positions. Any
+   * other error ends the run, also one of the handler.
+   */
+  async runTransactions(handler: TransactionHandler, options: TransactionOptions = {}): Promise<void> {
+    const { inbox } = this.subscription;
+    [this.#transactional, inbox.autoCommit] = [true, false];
+    try {
+      // The coordinator closes it when the member leaves.
+      const writer = new Writer(this.#connection, inbox.terms.membership?.groupId ?? "", options);
+      for (let chunk, aborts = 0; (chunk = await this.subscription.next());) {
+        if (await this.#transact(handler, chunk, writer)) {
+          inbox.transacted(chunk);
+          aborts = 0;
+        } else {
+          inbox.rewind();
+          await this.#connection.sleep(delayMs(++aborts));
+        }
+      }
+    } finally {
+      await this.close();
+    }
+  }
+
+  /** Returns whether the transaction is committed. If not, it is aborted. */
+  async #transact(handler: TransactionHandler, chunk: Chunk, writer: Writer): Promise<boolean> {
+    const records = await Transaction.collect((transaction) => handler(transaction, [...chunk.records]));
+    if (!records) return false;
+    try {
+      await writer.commit(records, [chunk.span()], this.subscription.inbox.terms.membership?.memberId);
+      return true;
+    } catch (error) {
+      if (asFailure(error).reason !== "TRANSACTION_ABORTED") throw error;
+      this.subscription.warn(
+        `a transaction was aborted, so its records are delivered again: ${String(error)}`,
+      );
+      return false;
+    }
+  }
+
+  #refuseInTransactions(method: string): void {
+    if (this.#transactional) throw new Error(`${method} would commit records without their transaction`);
   }
 
   async #requireDeadLetterTopic(name: string): Promise<void> {

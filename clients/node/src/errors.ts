@@ -64,8 +64,8 @@ export function needsNewEpoch(error: TaffrailError): boolean {
 }
 
 /** Returns the time to wait after so many failures in a row. */
-export function backoffMs(failures: number, error: TaffrailError): number {
-  return Math.max(error.retryAfterMs ?? 0, (1 + Math.random()) * 12.5 * 2 ** Math.min(failures, 5));
+export function backoffMs(failures: number, error?: TaffrailError): number {
+  return Math.max(error?.retryAfterMs ?? 0, (1 + Math.random()) * 12.5 * 2 ** Math.min(failures, 5));
 }
 
 export function fromStatus(status: Status): TaffrailError {

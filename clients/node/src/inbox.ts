@@ -84,6 +84,14 @@ export class Chunk {
     const last = this.records[count - 1];
     return last ? { offset: last.offset + 1, epoch: last.leaderEpoch } : this.start;
   }
+
+  /** Returns the position that a transaction commits for all the records. */
+  span(): GroupPosition {
+    // After an unclean election, the first record can be the lower one.
+    const ends = [this.holding.processed.offset, this.records[0]?.offset ?? this.end.offset];
+    const [fromOffset, gapEndOffset] = [BigInt(Math.min(...ends)), BigInt(Math.max(...ends))];
+    return { ...this.holding.at(this.end), fromOffset, gapEndOffset };
+  }
 }
 
 /** Decisions of a client of Consume, with or without a group (PROTOCOL.md). No I/O. */
@@ -97,7 +105,7 @@ export class Inbox {
 
   constructor(
     readonly terms: ConsumeOpen,
-    private readonly autoCommit: boolean,
+    public autoCommit: boolean,
   ) {}
 
   // The stream
@@ -236,6 +244,24 @@ export class Inbox {
     }
     if (wanted.length > 0) this.#send?.({ commits: wanted.map(([holding, to]) => holding.at(to)) });
     return wanted;
+  }
+
+  /** Notes that a transaction has committed all records of the chunk. */
+  transacted(chunk: Chunk): void {
+    const { holding, end } = chunk;
+    chunk.done = chunk.records.length;
+    if (!this.holds(holding)) return;
+    holding.processed = holding.stored = end;
+    this.#send?.({ commits: [holding.at(end)] });
+  }
+
+  /** Releases all partitions. They return under new grants, at the group's positions. */
+  rewind(): void {
+    [this.current, this.#queue] = [undefined, []];
+    for (const holding of this.holdings.values()) {
+      holding.revoked = true;
+      if (!holding.released) this.#release(holding);
+    }
   }
 
   pause(holding: Holding): void {

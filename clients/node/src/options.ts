@@ -88,6 +88,16 @@ export interface RetryOptions {
   deadLetter?: string;
 }
 
+export interface TransactionOptions {
+  /**
+   * Lets only one instance of a program write. When a newer instance in the same group has taken the
+   * name, a transaction of this one is aborted, and later ones fail with PRODUCER_FENCED.
+   */
+  name?: string;
+  /** Maximum time that readers wait for a commit that was interrupted. Default: 10,000. */
+  timeoutMs?: number;
+}
+
 export interface TopicOptions extends Abortable {
   /** Default: that of the cluster, as for `replicas`. */
   partitions?: number;

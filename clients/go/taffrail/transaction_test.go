@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+	"errors"
+	"net"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/peer"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// coordinator gives answers that a real cluster rarely gives.
+type coordinator struct {
+	pb.UnimplementedTransactionServiceServer
+	transactError, closeError error
+	committed                 int32
+
+	mu       sync.Mutex
+	replaced []int64
+	peers    []string
+}
+
+func (c *coordinator) OpenWriter(_ context.Context, r *pb.OpenWriterRequest) (*pb.OpenWriterResponse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.replaced = append(c.replaced, r.GetReplaces())
+	return &pb.OpenWriterResponse{Writer: &pb.Writer{ProducerId: -int64(len(c.replaced))}}, nil
+}
+
+func (c *coordinator) Transact(ctx context.Context, _ *pb.TransactRequest) (*pb.TransactResponse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	caller, _ := peer.FromContext(ctx)
+	c.peers = append(c.peers, caller.Addr.String())
+	return &pb.TransactResponse{}, c.transactError
+}
+
+func (c *coordinator) CloseWriter(context.Context, *pb.CloseWriterRequest) (*pb.CloseWriterResponse, error) {
+	return &pb.CloseWriterResponse{CommittedCount: c.committed}, c.closeError
+}
+
+func (c *coordinator) producer(t *testing.T) *TransactionalProducer {
+	listener, server := must(net.Listen("tcp", "127.0.0.1:0")), grpc.NewServer()
+	pb.RegisterTransactionServiceServer(server, c)
+	go server.Serve(listener)
+	t.Cleanup(server.Stop)
+	connection := must(newConnection([]string{listener.Addr().String()}, Credentials{}, time.Second))
+	t.Cleanup(connection.close)
+	return (&Client{connection: connection}).NewTransactionalProducer("g", TransactionOptions{})
+}
+
+func sendOne(tx *Transaction) error { return tx.Send("t", Record{}) }
+
+func TestClosingTheWriterDecidesAnUnknownOutcome(t *testing.T) {
+	unavailable := statusOf("UNAVAILABLE", "UNAVAILABLE", false).Err()
+	for want, c := range map[string]*coordinator{
+		"":                      {transactError: unavailable, committed: 1},
+		"TRANSACTION_ABORTED":   {transactError: unavailable},
+		"UNAVAILABLE":           {transactError: unavailable, closeError: unavailable},
+		"UNKNOWN_TOPIC":         {transactError: statusOf("UNKNOWN_TOPIC", "NOT_FOUND", false).Err()},
+		"TRANSACTION_TOO_LARGE": {transactError: statusOf("REQUEST_TOO_LARGE", "RESOURCE_EXHAUSTED", false).Err()},
+	} {
+		t.Run(want, func(t *testing.T) {
+			t.Parallel()
+			producer := c.producer(t)
+			for range 2 {
+				err := producer.Transact(t.Context(), sendOne)
+				if found, _ := errors.AsType[*Error](err); Reason(err) != want || (err != nil && found.MaybeStored != (c.closeError != nil)) {
+					t.Errorf("got %#v", err)
+				}
+			}
+			c.mu.Lock()
+			defer c.mu.Unlock()
+			if !slices.Equal(c.replaced, []int64{0, -1}) {
+				t.Errorf("the writers replaced %v", c.replaced)
+			}
+		})
+	}
+}
+
+func TestTransactionsShareAWriterAndAChannel(t *testing.T) {
+	c := &coordinator{}
+	producer := c.producer(t)
+	must(0, producer.Transact(t.Context(), sendOne))
+	must(0, producer.Transact(t.Context(), sendOne))
+	must(0, producer.Close(t.Context()))
+	if err := producer.Transact(t.Context(), sendOne); Reason(err) != "CLIENT_CLOSED" {
+		t.Errorf("after Close: %v", err)
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.replaced) != 1 || len(c.peers) != 2 || c.peers[0] != c.peers[1] {
+		t.Errorf("%d writers, and calls from %v", len(c.replaced), c.peers)
+	}
+}
+
+func TestARefusedRecordFailsItsTransaction(t *testing.T) {
+	var kept *Transaction
+	err := (&coordinator{}).producer(t).Transact(t.Context(), func(tx *Transaction) error {
+		kept, _, _ = tx, sendOne(tx), tx.Send("t", Record{Timestamp: time.Unix(-1, 0)})
+		return nil
+	})
+	if err == nil || sendOne(kept) == nil {
+		t.Error("the transaction was committed, or still takes records")
+	}
+}
+
+func TestOnlyATransactionCommitsItsInput(t *testing.T) {
+	client, topic := withTopic(t)
+	failure := errors.New("failed")
+	var firstOffsets []int64
+	run := func(outcomes ...error) error {
+		consumer := client.NewConsumer([]string{topic}, topic)
+		return consumer.RunTransactions(t.Context(), TransactionOptions{}, func(ctx context.Context, _ *Transaction, records []Record) (err error) {
+			if consumer.Commit(ctx) == nil || consumer.Seek(topic, 0, 2) {
+				t.Error("Commit or Seek was accepted")
+			}
+			firstOffsets, err, outcomes = append(firstOffsets, records[0].Offset), outcomes[0], outcomes[1:]
+			return err
+		})
+	}
+	expectError(t, run(ErrAbort, failure), failure)
+	expectLeftAt(t, client, topic, 0)
+	expectError(t, run(ErrStop), nil)
+	expectLeftAt(t, client, topic, 3)
+	if !slices.Equal(firstOffsets, []int64{0, 0, 0}) {
+		t.Errorf("the handler began at %v", firstOffsets)
+	}
+}

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// transactionWriter commits transactions, and is opened again after a failure (PROTOCOL.md). It has no lock.
+type transactionWriter struct {
+	connection *connection
+	terms      *pb.OpenWriterRequest
+	open       *pb.Writer // nil until the next commit needs it
+	number     int32
+	closed     bool
+}
+
+func newTransactionWriter(c *connection, group string, options TransactionOptions) transactionWriter {
+	terms := &pb.OpenWriterRequest{GroupId: group, Name: options.Name, TimeoutMs: milliseconds(options.Timeout)}
+	return transactionWriter{connection: c, terms: terms}
+}
+
+func (w *transactionWriter) commit(ctx context.Context, memberID string, request *pb.TransactRequest) error {
+	if w.closed {
+		return newError(codes.FailedPrecondition, "CLIENT_CLOSED", "the producer is closed")
+	}
+	if w.open == nil {
+		if err := w.reopen(ctx, memberID); err != nil {
+			return notCommitted(err)
+		}
+	}
+	request.Writer, request.Number = w.open, w.number
+	err := w.call(ctx, func(ctx context.Context, stub pb.TransactionServiceClient) error {
+		_, err := stub.Transact(ctx, request)
+		return err
+	})
+	if err == nil {
+		w.number++
+		return nil
+	}
+	if err.Reason == "TRANSACTION_ABORTED" {
+		w.open = nil
+		return err.withOutcome(false)
+	}
+	switch committed, unanswered := w.drop(ctx); {
+	case unanswered != nil:
+		return err.withOutcome(true)
+	case committed > request.GetNumber():
+		return nil
+	}
+	return notCommitted(err)
+}
+
+func (w *transactionWriter) reopen(ctx context.Context, memberID string) *Error {
+	w.terms.MemberId = memberID
+	return w.call(ctx, func(ctx context.Context, stub pb.TransactionServiceClient) error {
+		response, err := stub.OpenWriter(ctx, w.terms)
+		if err == nil {
+			w.open, w.number, w.terms.Replaces = response.GetWriter(), 0, response.GetWriter().GetProducerId()
+		}
+		return err
+	})
+}
+
+// drop closes the open writer, and returns the number of its committed transactions.
+func (w *transactionWriter) drop(ctx context.Context) (committed int32, _ *Error) {
+	request := &pb.CloseWriterRequest{Writer: w.open}
+	w.open = nil
+	err := w.call(ctx, func(ctx context.Context, stub pb.TransactionServiceClient) error {
+		response, err := stub.CloseWriter(ctx, request)
+		committed = response.GetCommittedCount()
+		return err
+	})
+	return committed, err
+}
+
+func (w *transactionWriter) close(ctx context.Context) error {
+	if w.closed = true; w.open == nil {
+		return nil
+	}
+	if _, err := w.drop(ctx); err != nil && err.Reason != "UNKNOWN_PRODUCER" && err.Reason != "CLIENT_CLOSED" {
+		return err
+	}
+	return nil
+}
+
+func (w *transactionWriter) call(ctx context.Context, call func(context.Context, pb.TransactionServiceClient) error) *Error {
+	c := w.connection
+	return repeat(ctx, c.timeout, false, func(ctx context.Context) *Error {
+		return c.lend(ctx, true, func(ctx context.Context, channel *grpc.ClientConn) error {
+			return call(ctx, pb.NewTransactionServiceClient(channel))
+		})
+	})
+}
+
+// notCommitted returns the error of a transaction that is certainly not committed. A final reason
+// stays, so that a loop does not repeat the transaction forever.
+func notCommitted(why *Error) *Error {
+	switch {
+	case why.Reason == "REQUEST_TOO_LARGE":
+		return tooLarge(why.Metadata)
+	case why.cause != nil: // the caller's context has ended
+	case why.isPassing() || why.Reason == "UNKNOWN_PRODUCER":
+		err := newError(codes.Aborted, "TRANSACTION_ABORTED", "the transaction is aborted: %s", why.Message)
+		err.Metadata = map[string]string{"cause": why.Reason}
+		return err
+	}
+	return why
+}

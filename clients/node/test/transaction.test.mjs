@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests answers that a real cluster rarely gives, and guards against the node in TAFFRAIL_TEST_NODE.
+import assert from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { test } from "node:test";
+import { connect, TaffrailError, TransactionalProducer } from "taffrail";
+import { Connection } from "../build/connection.js";
+import { Writer } from "../build/writer.js";
+
+const node = process.env.TAFFRAIL_TEST_NODE;
+const unavailable = new TaffrailError("", "UNAVAILABLE");
+const sendOne = (tx) => tx.send("t", { value: "a" });
+
+function producerWith({ transactError, closeError, committedCount = 0 } = {}) {
+  const replaced = [];
+  const answers = {
+    OpenWriter: ({ replaces }) => ({ writer: { producerId: BigInt(-replaced.push(replaces)) } }),
+    Transact: () => (transactError ? Promise.reject(transactError) : {}),
+    CloseWriter: () => (closeError ? Promise.reject(closeError) : { committedCount }),
+  };
+  const connection = { callOften: async (method, request) => answers[method.name](request) };
+  return { producer: new TransactionalProducer(new Writer(connection, "g", {})), replaced };
+}
+
+for (const [reason, answers] of [
+  [undefined, { transactError: unavailable, committedCount: 1 }],
+  ["TRANSACTION_ABORTED", { transactError: unavailable }],
+  ["UNAVAILABLE", { transactError: unavailable, closeError: unavailable }],
+  ["UNKNOWN_TOPIC", { transactError: new TaffrailError("", "NOT_FOUND", "UNKNOWN_TOPIC") }],
+  [
+    "TRANSACTION_TOO_LARGE",
+    { transactError: new TaffrailError("", "RESOURCE_EXHAUSTED", "REQUEST_TOO_LARGE") },
+  ],
+]) {
+  test(`closing the writer decides an unknown outcome: ${reason ?? "committed"}`, async () => {
+    const { producer, replaced } = producerWith(answers);
+    for (const outcome of [producer.transaction(sendOne), producer.transaction(sendOne)]) {
+      await (reason ? assert.rejects(outcome, { reason, maybeStored: "closeError" in answers }) : outcome);
+    }
+    assert.deepEqual(replaced, [0n, -1n]);
+  });
+}
+
+test("a refused record fails its transaction", async () => {
+  const { producer, replaced } = producerWith();
+  let kept;
+  const outcome = producer.transaction((tx) => {
+    sendOne((kept = tx));
+    assert.throws(() => tx.send("t", { value: "b", timestampMs: -1 }));
+  });
+  await assert.rejects(outcome, RangeError);
+  assert.throws(() => sendOne(kept), /has ended/);
+  assert.deepEqual(replaced, []);
+});
+
+test("a closed producer refuses transactions", async () => {
+  const { producer } = producerWith();
+  await producer.close();
+  await assert.rejects(producer.transaction(sendOne), { reason: "CLIENT_CLOSED" });
+});
+
+test("a channel is reused until a call fails", async () => {
+  const connection = new Connection({ addresses: ["127.0.0.1:1"], files: {} }, 1_000); // makes no call
+  const borrow = () => connection.use(async (channel) => channel, undefined, true);
+  const first = await borrow();
+  assert.equal(await borrow(), first);
+  await assert.rejects(connection.use(() => Promise.reject(unavailable), undefined, true));
+  assert.notEqual(await borrow(), first);
+  connection.close();
+});
+
+test("only a transaction commits its input", { skip: !node }, async (t) => {
+  const client = await connect(node);
+  t.after(() => client.close());
+  const topic = `node-${randomUUID()}`;
+  await client.createTopic(topic, { partitions: 1 });
+  await client.append(topic, [{ value: "a" }, { value: "b" }, { value: "c" }]);
+  const firstOffsets = [];
+  const position = async () => (await client.describeGroup(topic)).partitions[0].position.position.offset;
+  function run(...endings) {
+    const consumer = client.consume(topic, { group: topic });
+    return consumer.runTransactions(async (tx, records) => {
+      await assert.rejects(consumer.commit(), /without their transaction/);
+      assert.throws(() => consumer.seek(topic, 0, 2), /without their transaction/);
+      firstOffsets.push(records[0].offset);
+      await endings.shift()(tx, consumer);
+    });
+  }
+  await assert.rejects(
+    run(
+      (tx) => tx.abort(),
+      () => Promise.reject(new Error("failed")),
+    ),
+    /^Error: failed/,
+  );
+  assert.equal(await position(), 0n);
+  await run((_, consumer) => consumer.stop());
+  assert.equal(await position(), 3n);
+  assert.deepEqual(firstOffsets, [0, 0, 0]);
+});
