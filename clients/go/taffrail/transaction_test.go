@@ -86,6 +86,14 @@ func TestClosingTheWriterDecidesAnUnknownOutcome(t *testing.T) {
 	}
 }
 
+func TestAForgottenWriterAbortsItsTransaction(t *testing.T) {
+	unknown := statusOf("UNKNOWN_PRODUCER", "FAILED_PRECONDITION", false).Err()
+	err := (&coordinator{transactError: unknown, closeError: unknown}).producer(t).Transact(t.Context(), sendOne)
+	if Reason(err) != "TRANSACTION_ABORTED" || err.(*Error).MaybeStored {
+		t.Errorf("got %#v", err)
+	}
+}
+
 func TestTransactionsShareAWriterAndAChannel(t *testing.T) {
 	c := &coordinator{}
 	producer := c.producer(t)

@@ -47,6 +47,10 @@ func (w *transactionWriter) commit(ctx context.Context, memberID string, request
 		w.open = nil
 		return err.withOutcome(false)
 	}
+	if err.Reason == "UNKNOWN_PRODUCER" && !err.MaybeStored { // forgotten before the first attempt
+		w.open = nil
+		return notCommitted(err)
+	}
 	switch committed, unanswered := w.drop(ctx); {
 	case unanswered != nil:
 		return err.withOutcome(true)
@@ -91,7 +95,7 @@ func (w *transactionWriter) close(ctx context.Context) error {
 
 func (w *transactionWriter) call(ctx context.Context, call func(context.Context, pb.TransactionServiceClient) error) *Error {
 	c := w.connection
-	return repeat(ctx, c.timeout, false, func(ctx context.Context) *Error {
+	return repeat(ctx, c.timeout, true, func(ctx context.Context) *Error {
 		return c.lend(ctx, true, func(ctx context.Context, channel *grpc.ClientConn) error {
 			return call(ctx, pb.NewTransactionServiceClient(channel))
 		})
@@ -110,5 +114,5 @@ func notCommitted(why *Error) *Error {
 		err.Metadata = map[string]string{"cause": why.Reason}
 		return err
 	}
-	return why
+	return why.withOutcome(false)
 }

@@ -197,14 +197,14 @@ export class Connection {
     );
   }
 
-  /** Like `call`, but reuses the channel. Its errors do not say whether the call had an effect. */
+  /** Like `call`, but reuses the channel. */
   callOften<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
   ): Promise<MessageShape<O>> {
     const attempt = (channel: Channel, leftMs: number): Promise<MessageShape<O>> =>
       channel.unary(method, request, leftMs);
-    return this.#retry(this.requestTimeoutMs, false, undefined, attempt, true);
+    return this.#retry(this.requestTimeoutMs, true, undefined, attempt, true);
   }
 
   async #retry<T>(

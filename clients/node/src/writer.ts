@@ -55,7 +55,11 @@ export class Writer {
   async #settle(number: number, error: TaffrailError): Promise<void> {
     if (error.reason === "TRANSACTION_ABORTED") {
       this.#open = undefined;
-      throw error;
+      throw withOutcome(error, false);
+    }
+    if (error.reason === "UNKNOWN_PRODUCER" && !error.maybeStored) {
+      this.#open = undefined; // forgotten before the first attempt
+      throw notCommitted(error);
     }
     const committed = await this.#drop().catch(() => undefined);
     if (committed === undefined) throw withOutcome(error, true);
@@ -90,7 +94,7 @@ export function tooLarge(metadata: Readonly<Record<string, string>>): TaffrailEr
  */
 function notCommitted(why: TaffrailError): TaffrailError {
   if (why.reason === "REQUEST_TOO_LARGE") return tooLarge(why.metadata);
-  if (!isPassing(why) && why.reason !== "UNKNOWN_PRODUCER") return why;
+  if (!isPassing(why) && why.reason !== "UNKNOWN_PRODUCER") return withOutcome(why, false);
   const message = `the transaction is aborted: ${why.details}`;
   return new TaffrailError(message, "ABORTED", "TRANSACTION_ABORTED", { cause: why.reason });
 }

@@ -41,6 +41,15 @@ for (const [reason, answers] of [
   });
 }
 
+test("a forgotten writer aborts its transaction, unless an earlier attempt may have committed it", async () => {
+  for (const maybeStored of [false, true]) {
+    const unknown = new TaffrailError("", "FAILED_PRECONDITION", "UNKNOWN_PRODUCER", {}, maybeStored);
+    const { producer } = producerWith({ transactError: unknown, closeError: unknown });
+    const reason = maybeStored ? "UNKNOWN_PRODUCER" : "TRANSACTION_ABORTED";
+    await assert.rejects(producer.transaction(sendOne), { reason, maybeStored });
+  }
+});
+
 test("a refused record fails its transaction", async () => {
   const { producer, replaced } = producerWith();
   let kept;
