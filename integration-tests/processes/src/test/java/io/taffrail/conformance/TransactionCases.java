@@ -148,9 +148,8 @@ record TransactionCases(Run run) {
         Member member = transform(client);
         Client.succeeded(transact(client, "w", "a"));
         assertReadable(output(), 0, "a");
-        Deadline.await(
-                "the marker is committed",
-                () -> run.judge().committed(run.name()).equals(List.of(2L)));
+        member.await("the marker is committed", () -> run.judge().committed(run.name()).get(0) > 1);
+        assertThat(run.judge().committed(run.name())).containsExactly(2L);
         Client.succeeded(transact(client, "w", "b"));
         assertReadable(output(), 0, "a", "b");
         assertThat(run.judge().writers(run.name()))
