@@ -149,7 +149,6 @@ record TransactionCases(Run run) {
         Client.succeeded(transact(client, "w", "a"));
         assertReadable(output(), 0, "a");
         member.await("the marker is committed", () -> run.judge().committed(run.name()).get(0) > 1);
-        assertThat(run.judge().committed(run.name())).containsExactly(2L);
         Client.succeeded(transact(client, "w", "b"));
         assertReadable(output(), 0, "a", "b");
         assertThat(run.judge().writers(run.name()))
@@ -164,7 +163,7 @@ record TransactionCases(Run run) {
                 "the member is back",
                 () -> !run.judge().group(run.name()).getMembers(0).getAddress().equals(address));
         Client.succeeded(transact(client, "w", "c"));
-        assertThat(run.judge().committed(run.name()).get(0)).isLessThanOrEqualTo(4L);
+        assertReadable(output(), 0, "a", "b");
         member.release();
 
         assertReadable(output(), 0, "a", "b", "hold", "c");

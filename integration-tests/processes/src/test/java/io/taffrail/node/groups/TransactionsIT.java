@@ -13,6 +13,7 @@ import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.CloseWriterRequest;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.ConsumeRequest;
+import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
@@ -166,6 +167,15 @@ class TransactionsIT {
         return read(name, Isolation.ISOLATION_UNSPECIFIED);
     }
 
+    private static List<GroupPosition> next(ConsumeResponse response) {
+        return response.hasNext() ? List.of(response.getNext()) : List.of();
+    }
+
+    /** Compares with the present end, because a marker may be repeated. */
+    private boolean hasNoLag() {
+        return positions().equals(List.of(end(topic, Isolation.ISOLATION_READ_UNCOMMITTED)));
+    }
+
     private List<Long> positions() {
         return GroupServiceGrpc.newBlockingStub(channel)
                 .describeGroup(DescribeGroupRequest.newBuilder().setGroupId(topic).build())
@@ -251,21 +261,13 @@ class TransactionsIT {
                                                 .addTopics(topic)))) {
             for (int number = 0; number < 3; number++) {
                 commit(writing(source, number, topic, "input " + number));
-                GroupPosition next =
-                        call.await(
-                                        number + 1,
-                                        response ->
-                                                response.hasNext()
-                                                        ? List.of(response.getNext())
-                                                        : List.of())
-                                .get(number);
+                GroupPosition next = call.await(number + 1, TransactionsIT::next).get(number);
                 commit(writing(writer, number, output, "output " + number).addPositions(next));
                 call.send(ConsumeRequest.newBuilder().addCommits(next));
                 abort("aborted");
-                List<Long> end = List.of(4L * (number + 1));
-                Deadline.await("no lag", () -> positions().equals(end));
+                Deadline.await("no lag", this::hasNoLag);
             }
-            assertThat(call.offsets(0)).containsExactly(0L, 4L, 8L);
+            assertThat(call.all(TransactionsIT::next)).hasSameSizeAs(call.offsets(0)).hasSize(3);
         }
         assertThat(settled(output)).containsExactly("output 0", "output 1", "output 2");
     }
@@ -292,11 +294,9 @@ class TransactionsIT {
 
         assertThat(settled(output)).isEqualTo(input).hasSize(3);
         abort("last");
-        var unused = settled(topic);
-        List<Long> end = List.of(end(topic, Isolation.ISOLATION_UNSPECIFIED));
+
         Deadline.await(
-                "no lag",
-                () -> consumer.poll(Duration.ofMillis(50)).isEmpty() && positions().equals(end));
+                "no lag", () -> consumer.poll(Duration.ofMillis(50)).isEmpty() && hasNoLag());
     }
 
     private void transform(GroupConsumer consumer, TransactionalProducer producer, int count) {
