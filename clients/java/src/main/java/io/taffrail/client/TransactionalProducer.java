@@ -25,8 +25,9 @@ import java.util.concurrent.CompletableFuture;
  * }</pre>
  *
  * <p>A transaction begins after the last commit or abort. Once a commit has failed, all later ones
- * fail until {@link #abort} is called. Use the producer from one thread at a time: the one that
- * polls its consumer.
+ * fail until {@link #abort} is called. Log the failure, because some causes, such as a missing
+ * topic, abort every attempt. Use the producer from one thread at a time: the one that polls its
+ * consumer.
  */
 public interface TransactionalProducer extends AutoCloseable {
 
