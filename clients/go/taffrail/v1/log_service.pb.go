@@ -1634,21 +1634,20 @@ func (*FetchClose) Descriptor() ([]byte, []int) {
 }
 
 type FetchResponse struct {
-	state               protoimpl.MessageState `protogen:"open.v1"`
-	Slot                uint32                 `protobuf:"varint,1,opt,name=slot,proto3" json:"slot,omitempty"`
-	HighWatermark       int64                  `protobuf:"varint,2,opt,name=high_watermark,json=highWatermark,proto3" json:"high_watermark,omitempty"`
-	LogStartOffset      int64                  `protobuf:"varint,3,opt,name=log_start_offset,json=logStartOffset,proto3" json:"log_start_offset,omitempty"`
-	Next                *Position              `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
-	CostBytes           int64                  `protobuf:"varint,5,opt,name=cost_bytes,json=costBytes,proto3" json:"cost_bytes,omitempty"`
-	CostRecords         int64                  `protobuf:"varint,6,opt,name=cost_records,json=costRecords,proto3" json:"cost_records,omitempty"`
-	Opened              *Opened                `protobuf:"bytes,7,opt,name=opened,proto3" json:"opened,omitempty"`
-	Closed              *status.Status         `protobuf:"bytes,8,opt,name=closed,proto3" json:"closed,omitempty"`
-	ReplicatedEndOffset *int64                 `protobuf:"varint,9,opt,name=replicated_end_offset,json=replicatedEndOffset,proto3,oneof" json:"replicated_end_offset,omitempty"`
-	Records             []*ConsumedRecord      `protobuf:"bytes,14,rep,name=records,proto3" json:"records,omitempty"`
-	Batches             []*RecordBatch         `protobuf:"bytes,15,rep,name=batches,proto3" json:"batches,omitempty"`
-	Parts               []*FetchResponse       `protobuf:"bytes,16,rep,name=parts,proto3" json:"parts,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Slot           uint32                 `protobuf:"varint,1,opt,name=slot,proto3" json:"slot,omitempty"`
+	HighWatermark  int64                  `protobuf:"varint,2,opt,name=high_watermark,json=highWatermark,proto3" json:"high_watermark,omitempty"`
+	LogStartOffset int64                  `protobuf:"varint,3,opt,name=log_start_offset,json=logStartOffset,proto3" json:"log_start_offset,omitempty"`
+	Next           *Position              `protobuf:"bytes,4,opt,name=next,proto3" json:"next,omitempty"`
+	CostBytes      int64                  `protobuf:"varint,5,opt,name=cost_bytes,json=costBytes,proto3" json:"cost_bytes,omitempty"`
+	CostRecords    int64                  `protobuf:"varint,6,opt,name=cost_records,json=costRecords,proto3" json:"cost_records,omitempty"`
+	Opened         *Opened                `protobuf:"bytes,7,opt,name=opened,proto3" json:"opened,omitempty"`
+	Closed         *status.Status         `protobuf:"bytes,8,opt,name=closed,proto3" json:"closed,omitempty"`
+	Records        []*ConsumedRecord      `protobuf:"bytes,14,rep,name=records,proto3" json:"records,omitempty"`
+	Batches        []*RecordBatch         `protobuf:"bytes,15,rep,name=batches,proto3" json:"batches,omitempty"`
+	Parts          []*FetchResponse       `protobuf:"bytes,16,rep,name=parts,proto3" json:"parts,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *FetchResponse) Reset() {
@@ -1735,13 +1734,6 @@ func (x *FetchResponse) GetClosed() *status.Status {
 		return x.Closed
 	}
 	return nil
-}
-
-func (x *FetchResponse) GetReplicatedEndOffset() int64 {
-	if x != nil && x.ReplicatedEndOffset != nil {
-		return *x.ReplicatedEndOffset
-	}
-	return 0
 }
 
 func (x *FetchResponse) GetRecords() []*ConsumedRecord {
@@ -3148,7 +3140,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\n" +
 	"\b_records\"\f\n" +
 	"\n" +
-	"FetchClose\"\xb0\x04\n" +
+	"FetchClose\"\xdd\x03\n" +
 	"\rFetchResponse\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\rR\x04slot\x12%\n" +
 	"\x0ehigh_watermark\x18\x02 \x01(\x03R\rhighWatermark\x12(\n" +
@@ -3158,13 +3150,10 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"cost_bytes\x18\x05 \x01(\x03R\tcostBytes\x12!\n" +
 	"\fcost_records\x18\x06 \x01(\x03R\vcostRecords\x12+\n" +
 	"\x06opened\x18\a \x01(\v2\x13.taffrail.v1.OpenedR\x06opened\x12*\n" +
-	"\x06closed\x18\b \x01(\v2\x12.google.rpc.StatusR\x06closed\x127\n" +
-	"\x15replicated_end_offset\x18\t \x01(\x03H\x00R\x13replicatedEndOffset\x88\x01\x01\x125\n" +
+	"\x06closed\x18\b \x01(\v2\x12.google.rpc.StatusR\x06closed\x125\n" +
 	"\arecords\x18\x0e \x03(\v2\x1b.taffrail.v1.ConsumedRecordR\arecords\x122\n" +
 	"\abatches\x18\x0f \x03(\v2\x18.taffrail.v1.RecordBatchR\abatches\x120\n" +
-	"\x05parts\x18\x10 \x03(\v2\x1a.taffrail.v1.FetchResponseR\x05partsB\x18\n" +
-	"\x16_replicated_end_offsetJ\x04\b\n" +
-	"\x10\x0e\"\xd7\x03\n" +
+	"\x05parts\x18\x10 \x03(\v2\x1a.taffrail.v1.FetchResponseR\x05partsJ\x04\b\t\x10\x0e\"\xd7\x03\n" +
 	"\x06Opened\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\tR\atopicId\x12\x1d\n" +
 	"\n" +
@@ -3473,7 +3462,6 @@ func file_taffrail_v1_log_service_proto_init() {
 		(*StartPosition_LastRecords)(nil),
 	}
 	file_taffrail_v1_log_service_proto_msgTypes[13].OneofWrappers = []any{}
-	file_taffrail_v1_log_service_proto_msgTypes[15].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[17].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[18].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[21].OneofWrappers = []any{

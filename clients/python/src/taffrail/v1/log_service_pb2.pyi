@@ -297,7 +297,7 @@ class FetchClose(_message.Message):
     def __init__(self) -> None: ...
 
 class FetchResponse(_message.Message):
-    __slots__ = ("slot", "high_watermark", "log_start_offset", "next", "cost_bytes", "cost_records", "opened", "closed", "replicated_end_offset", "records", "batches", "parts")
+    __slots__ = ("slot", "high_watermark", "log_start_offset", "next", "cost_bytes", "cost_records", "opened", "closed", "records", "batches", "parts")
     SLOT_FIELD_NUMBER: _ClassVar[int]
     HIGH_WATERMARK_FIELD_NUMBER: _ClassVar[int]
     LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
@@ -306,7 +306,6 @@ class FetchResponse(_message.Message):
     COST_RECORDS_FIELD_NUMBER: _ClassVar[int]
     OPENED_FIELD_NUMBER: _ClassVar[int]
     CLOSED_FIELD_NUMBER: _ClassVar[int]
-    REPLICATED_END_OFFSET_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
@@ -318,11 +317,10 @@ class FetchResponse(_message.Message):
     cost_records: int
     opened: Opened
     closed: _status_pb2.Status
-    replicated_end_offset: int
     records: _containers.RepeatedCompositeFieldContainer[ConsumedRecord]
     batches: _containers.RepeatedCompositeFieldContainer[_records_pb2.RecordBatch]
     parts: _containers.RepeatedCompositeFieldContainer[FetchResponse]
-    def __init__(self, slot: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., cost_bytes: _Optional[int] = ..., cost_records: _Optional[int] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., replicated_end_offset: _Optional[int] = ..., records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[FetchResponse, _Mapping]]] = ...) -> None: ...
+    def __init__(self, slot: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., cost_bytes: _Optional[int] = ..., cost_records: _Optional[int] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[FetchResponse, _Mapping]]] = ...) -> None: ...
 
 class Opened(_message.Message):
     __slots__ = ("topic_id", "cluster_id", "leader_id", "leader_address", "leader_epoch", "forwarded", "partition_count", "max_batch_bytes", "max_in_flight", "idle_interval_ms", "next", "feature_level", "producer_id")
