@@ -27,7 +27,7 @@ final class RecordRun {
     private int messageBytes;
     private long nextOffset;
     private boolean full;
-    private boolean passedTransaction;
+    private long passedFrom = -1; // start of the markers and aborted batches at the end
     private Optional<LogFailure> failure = Optional.empty();
 
     private RecordRun(ReadPlan plan) {
@@ -70,12 +70,12 @@ final class RecordRun {
 
     /** Moves past a marker or an aborted batch, but not past the end offset. */
     private void pass(ByteBuffer entries, int at) {
+        passedFrom = passedFrom < 0 ? nextOffset : passedFrom;
         nextOffset =
                 Math.min(
                         RecordBatchLayout.endOffset(entries, at),
                         Math.max(nextOffset, plan.endOffset()));
         full = nextOffset >= plan.endOffset();
-        passedTransaction = true;
     }
 
     private void add(StoredBatch batch) {
@@ -122,6 +122,7 @@ final class RecordRun {
             return false;
         }
         message.addRecords(added);
+        passedFrom = -1;
         costBytes += bytes;
         messageBytes += fieldBytes;
         nextOffset = added.getOffset() + 1;
@@ -139,12 +140,18 @@ final class RecordRun {
 
     private ReadOutcome outcome() {
         if (message.getRecordsCount() > 0) {
+            // Ends before markers, so that a client which commits its last record has committed
+            // all.
             return new ReadOutcome.Content(
-                    message, Optional.empty(), costBytes, message.getRecordsCount(), nextOffset);
+                    message,
+                    Optional.empty(),
+                    costBytes,
+                    message.getRecordsCount(),
+                    passedFrom < 0 ? nextOffset : passedFrom);
         }
         if (failure.isPresent()) {
             return new ReadOutcome.Failed(failure.get());
         }
-        return passedTransaction ? ReadOutcome.passed(nextOffset) : new ReadOutcome.Gap(nextOffset);
+        return passedFrom >= 0 ? ReadOutcome.passed(nextOffset) : new ReadOutcome.Gap(nextOffset);
     }
 }

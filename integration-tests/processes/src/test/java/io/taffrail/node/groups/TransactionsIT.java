@@ -273,6 +273,27 @@ class TransactionsIT {
     }
 
     @Test
+    void aStubThatCommitsByRecordPassesTheMarkerToo() throws Exception {
+        commit(writing(open(0), 0, topic, "only"));
+        assertThat(settled(topic)).containsExactly("only");
+        try (ConsumeCall call =
+                new ConsumeCall(
+                        channel,
+                        ConsumeOpen.newBuilder()
+                                .setMembership(
+                                        Membership.newBuilder()
+                                                .setGroupId(topic)
+                                                .addTopics(topic)))) {
+            GroupPosition.Builder afterRecord =
+                    call.await(1, TransactionsIT::next).get(0).toBuilder();
+            afterRecord.getPositionBuilder().setOffset(1);
+            call.send(ConsumeRequest.newBuilder().addCommits(afterRecord));
+
+            assertThat(Deadline.isMet(Duration.ofSeconds(20), this::hasNoLag)).isTrue();
+        }
+    }
+
+    @Test
     void theJavaClientReadsItsInputAgainAfterAnAbort() throws Exception {
         String large = "x".repeat(40_000); // two of them need the streams
         append(0, "a" + large);
