@@ -3,12 +3,20 @@ package io.taffrail.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Channel;
 import io.taffrail.api.v1.AppendRequest;
+import io.taffrail.api.v1.CloseWriterRequest;
 import io.taffrail.api.v1.InitProducerRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.NewRecord;
+import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.api.v1.TransactResponse;
+import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.api.v1.Writer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the writers of a topic cannot use each other's producer ids. */
@@ -47,5 +55,49 @@ public abstract class ProducerIdTests {
                 .setProducerId(producerId)
                 .addRecords(NewRecord.getDefaultInstance())
                 .build();
+    }
+
+    @Test
+    void aWriterWorksOnlyForItsPrincipalAndItsGroup() throws Exception {
+        node.createTopics("writers");
+        node.allow("token:writers-* write topic:writers", "token:writers-* read group:writers-*");
+        Channel channel = node.channel(node.token("writers-other"));
+        var owner =
+                TransactionServiceGrpc.newBlockingStub(node.channel(node.token("writers-owner")));
+        var other = TransactionServiceGrpc.newBlockingStub(channel);
+        OpenWriterRequest open = OpenWriterRequest.newBuilder().setGroupId("writers-a").build();
+        Writer writer = owner.openWriter(open).getWriter();
+        long id = writer.getProducerId();
+        TransactRequest commit = TransactRequest.newBuilder().setWriter(writer).build();
+
+        assertThat(
+                        Stream.of(
+                                Calls.refusal(() -> other.transact(commit)),
+                                Calls.refusal(
+                                        () ->
+                                                other.closeWriter(
+                                                        CloseWriterRequest.newBuilder()
+                                                                .setWriter(writer)
+                                                                .build())),
+                                Calls.refusal(
+                                        () ->
+                                                other.openWriter(
+                                                        open.toBuilder().setReplaces(id).build())),
+                                Calls.refusal(
+                                        () ->
+                                                LogServiceGrpc.newBlockingStub(channel)
+                                                        .append(
+                                                                append(id).toBuilder()
+                                                                        .setTopic("writers")
+                                                                        .build()))))
+                .allSatisfy(
+                        why ->
+                                assertThat(why.metadata())
+                                        .containsEntry("producer_id", Long.toString(id)));
+        TransactRequest elsewhere =
+                commit.toBuilder().setWriter(writer.toBuilder().setGroupId("writers-b")).build();
+        assertThat(Calls.refusal(() -> owner.transact(elsewhere)).error())
+                .isEqualTo(LogError.UNKNOWN_PRODUCER);
+        assertThat(owner.transact(commit)).isEqualTo(TransactResponse.getDefaultInstance());
     }
 }
