@@ -22,7 +22,6 @@ import io.taffrail.broker.group.WriterEntry;
 import io.taffrail.broker.group.WriterTable;
 import io.taffrail.broker.group.WriterTerms;
 import io.taffrail.broker.share.ShareTranslator;
-import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -170,7 +169,7 @@ final class WriterAnswers {
 
     private static LogFailure failureOf(Status status) {
         return StatusTranslator.fromStatus(status)
-                .orElseGet(() -> LogFailure.of(LogError.INVALID_ARGUMENT, status.getMessage()));
+                .orElseGet(() -> LogFailure.invalidArgument("records", status.getMessage()));
     }
 
     private static WriterResponse describe(WriterTable writers, String groupId) {
