@@ -70,6 +70,12 @@ public final class TransactionWrites {
 
     /** Returns why the cluster allows no transactions yet. */
     public static Optional<LogFailure> refusalOfLevel(MetadataImage image) {
+        if (image.version().equals(MetadataImage.EMPTY.version())) {
+            return Optional.of(
+                    LogFailure.of(
+                            LogError.LEADER_UNKNOWN,
+                            "this broker is starting, and has no metadata yet"));
+        }
         return image.featureLevel() >= FeatureLevel.TRANSACTIONS
                 ? Optional.empty()
                 : Optional.of(
