@@ -75,6 +75,21 @@ public final class GroupPositionTranslator {
                 .build();
     }
 
+    /**
+     * Returns a position that a transaction may store (T6).
+     *
+     * @param earlierEndOffset end of the records before the transaction
+     * @param firstOffset offset of its first record; the lower one after an unclean election or a
+     *     seek
+     */
+    public static GroupPosition toContinuing(
+            GrantedPosition to, long earlierEndOffset, long firstOffset) {
+        return toProto(to).toBuilder()
+                .setFromOffset(Math.min(earlierEndOffset, firstOffset))
+                .setGapEndOffset(Math.max(earlierEndOffset, firstOffset))
+                .build();
+    }
+
     public static Position toProto(LogPosition position) {
         Position.Builder translated = Position.newBuilder().setOffset(position.offset());
         position.leaderEpoch().ifPresent(translated::setLeaderEpoch);

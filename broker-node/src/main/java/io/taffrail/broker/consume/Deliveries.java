@@ -333,13 +333,10 @@ final class Deliveries implements FetchSlots.Receiver {
      */
     private static GroupPosition continuing(
             Reading reading, GrantedPosition next, List<ConsumedRecord> records) {
-        // After an unclean election, this can be the lower one.
+
         long readOffset =
                 records.isEmpty() ? reading.next.position().offset() : records.get(0).getOffset();
-        return GroupPositionTranslator.toProto(next).toBuilder()
-                .setFromOffset(Math.min(reading.sentOffset, readOffset))
-                .setGapEndOffset(Math.max(reading.sentOffset, readOffset))
-                .build();
+        return GroupPositionTranslator.toContinuing(next, reading.sentOffset, readOffset);
     }
 
     private static ConsumeResponse.Builder delivered(GroupPosition next, long highWatermark) {

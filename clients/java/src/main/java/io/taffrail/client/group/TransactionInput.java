@@ -33,11 +33,7 @@ public final class TransactionInput {
     public record Span(long fromOffset, long firstOffset, GrantedPosition to) {
 
         public GroupPosition toProto() {
-            // After an unclean election or a seek, the first record can be the lower one.
-            return GroupPositionTranslator.toProto(to).toBuilder()
-                    .setFromOffset(Math.min(fromOffset, firstOffset))
-                    .setGapEndOffset(Math.max(fromOffset, firstOffset))
-                    .build();
+            return GroupPositionTranslator.toContinuing(to, fromOffset, firstOffset);
         }
     }
 
