@@ -362,7 +362,8 @@ final class GroupMembership {
     }
 
     /**
-     * Releases all partitions at their processed positions. The coordinator then assigns them anew.
+     * Releases all partitions at their processed positions. The coordinator then assigns them
+     * again.
      */
     synchronized void releaseAll() {
         state.finishAll();
