@@ -3,6 +3,7 @@ package io.taffrail.broker.admin;
 
 import static io.taffrail.model.Invariants.check;
 
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
@@ -17,6 +18,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /** Builder of gRPC services from handlers, one for each method of the generated service. */
@@ -39,6 +41,21 @@ public final class MethodDefinitions {
                 method,
                 ServerCalls.asyncUnaryCall(
                         (request, observer) -> answer(method, handler.apply(request), observer)));
+    }
+
+    /** Returns a method as {@link #unary} does, whose handler also gets the call's metadata. */
+    public static <Q, R> ServerMethodDefinition<?, ?> unaryWithHeaders(
+            MethodDescriptor<Q, R> method, BiFunction<Q, Metadata, CompletableFuture<R>> handler) {
+        ServerCallHandler<Q, R> calls =
+                (call, headers) ->
+                        ServerCalls.<Q, R>asyncUnaryCall(
+                                        (request, observer) ->
+                                                answer(
+                                                        method,
+                                                        handler.apply(request, headers),
+                                                        observer))
+                                .startCall(call, headers);
+        return ServerMethodDefinition.create(method, calls);
     }
 
     private static <Q, R> void answer(

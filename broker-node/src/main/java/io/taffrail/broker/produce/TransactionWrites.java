@@ -146,7 +146,7 @@ public final class TransactionWrites {
      * Appends the records of a request. Fails with a {@link RefusedException} before the first
      * append, or with the {@link StatusRuntimeException} of a partition.
      */
-    public CompletableFuture<List<Written>> append(TransactRequest request) {
+    public CompletableFuture<List<Written>> append(TransactRequest request, TraceContext trace) {
         services.observer().received(request.getSerializedSize());
         Cancellation cancellation = Cancellation.ofCurrentCall();
         Deadline deadline = Context.current().getDeadline();
@@ -177,7 +177,7 @@ public final class TransactionWrites {
                                                         terms,
                                                         cancellation,
                                                         deadline,
-                                                        TraceContext.NONE,
+                                                        trace,
                                                         executor)));
     }
 

@@ -20,6 +20,7 @@ import io.taffrail.broker.produce.TransactionWrites.Written;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.share.ShareLeaders;
 import io.taffrail.broker.stream.AllOf;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TransactionLimits;
 import io.taffrail.model.batch.WriterIds;
@@ -53,7 +54,8 @@ final class TransactCalls {
         this.coordinators = coordinators;
     }
 
-    CompletableFuture<TransactResponse> transact(TransactRequest request) throws RefusedException {
+    CompletableFuture<TransactResponse> transact(TransactRequest request, TraceContext trace)
+            throws RefusedException {
         TransactionRules.check(request);
         writes.requireOwn(request.getWriter().getProducerId());
         Optional<String> principal = CallRights.current().principal();
@@ -71,7 +73,7 @@ final class TransactCalls {
         CompletableFuture<List<Written>> written =
                 request.getSharesCount() > 0
                         ? writes.find(request.getSharesList())
-                        : writes.append(request);
+                        : writes.append(request, trace);
         return written.thenCompose(shares -> confirm(writer.getProducerId(), number, shares))
                 .handle(
                         (shares, thrown) ->

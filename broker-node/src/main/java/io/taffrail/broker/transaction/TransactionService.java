@@ -25,6 +25,7 @@ import io.taffrail.broker.replication.Partitions;
 import io.taffrail.broker.share.ShareLeaders;
 import io.taffrail.broker.share.ShareListing;
 import io.taffrail.broker.stream.StreamFailure;
+import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -98,9 +99,7 @@ public final class TransactionService {
                         TransactionServiceGrpc.getServiceDescriptor(),
                         List.of(
                                 method(TransactionServiceGrpc.getOpenWriterMethod(), this::open),
-                                method(
-                                        TransactionServiceGrpc.getTransactMethod(),
-                                        transact::transact),
+                                transactMethod(transact),
                                 method(TransactionServiceGrpc.getCloseWriterMethod(), this::close),
                                 method(
                                         TransactionServiceGrpc.getListTransactionsMethod(),
@@ -116,13 +115,19 @@ public final class TransactionService {
 
     private <Q, R> ServerMethodDefinition<?, ?> method(
             MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
-        return MethodDefinitions.unary(
-                method,
-                request ->
-                        handle(handler, request)
-                                .exceptionallyCompose(
-                                        thrown ->
-                                                CompletableFuture.failedFuture(asStatus(thrown))));
+        return MethodDefinitions.unary(method, request -> answer(handler, request));
+    }
+
+    private ServerMethodDefinition<?, ?> transactMethod(TransactCalls calls) {
+        return MethodDefinitions.unaryWithHeaders(
+                TransactionServiceGrpc.getTransactMethod(),
+                (request, headers) ->
+                        answer(each -> calls.transact(each, TraceContext.of(headers)), request));
+    }
+
+    private <Q, R> CompletableFuture<R> answer(Handler<Q, R> handler, Q request) {
+        return handle(handler, request)
+                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(asStatus(thrown)));
     }
 
     private <Q, R> CompletableFuture<R> handle(Handler<Q, R> handler, Q request) {

@@ -10,6 +10,7 @@ import io.taffrail.client.group.StreamingGroupConsumer;
 import io.taffrail.client.group.TransactionInput;
 import io.taffrail.client.produce.StreamingProducer;
 import io.taffrail.client.produce.TracedProducer;
+import io.taffrail.client.produce.TracedTransactionalProducer;
 import io.taffrail.client.transaction.ReopeningProducer;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
@@ -138,7 +139,8 @@ public final class TaffrailClient implements AutoCloseable {
             String groupId, Optional<TransactionInput> input, TransactionSettings settings) {
         Closing closing = new Closing();
         TransactionalProducer producer =
-                new ReopeningProducer(connection, groupId, input, settings, closing);
+                TracedTransactionalProducer.traced(
+                        new ReopeningProducer(connection, groupId, input, settings, closing));
         closing.then = () -> transactional.remove(producer);
         transactional.add(producer);
         return producer;

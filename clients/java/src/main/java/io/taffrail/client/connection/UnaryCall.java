@@ -2,9 +2,11 @@
 package io.taffrail.client.connection;
 
 import io.grpc.CallOptions;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.HostPort;
@@ -31,6 +33,7 @@ public final class UnaryCall<Q, A> {
     private final long deadlineNanos;
     private final CompletableFuture<A> answer = new CompletableFuture<>();
     // Used by one attempt at a time:
+    private Metadata headers = new Metadata();
     private Optional<Failure> refusal = Optional.empty(); // the last one
     private Optional<Failure> latest = Optional.empty();
 
@@ -62,6 +65,18 @@ public final class UnaryCall<Q, A> {
             Q question,
             String what) {
         return new UnaryCall<>(connection, method, question, true, what).start(first);
+    }
+
+    /** Sends a request as {@link #read} does, with additional metadata. */
+    public static <Q, A> CompletableFuture<A> readWith(
+            Metadata headers,
+            Connection connection,
+            MethodDescriptor<Q, A> method,
+            Q question,
+            String what) {
+        UnaryCall<Q, A> call = new UnaryCall<>(connection, method, question, true, what);
+        call.headers = headers;
+        return call.start(connection.door());
     }
 
     /** Sends a request that must not be processed twice. */
@@ -104,7 +119,11 @@ public final class UnaryCall<Q, A> {
         CallOptions options =
                 CallOptions.DEFAULT.withDeadlineAfter(patienceNanos(), TimeUnit.NANOSECONDS);
         ClientCalls.asyncUnaryCall(
-                connection.channels().channel(address, Traffic.CONTROL).newCall(method, options),
+                MetadataUtils.newAttachHeadersInterceptor(headers)
+                        .interceptCall(
+                                method,
+                                options,
+                                connection.channels().channel(address, Traffic.CONTROL)),
                 question,
                 new Attempt(address));
     }

@@ -2,11 +2,13 @@
 package io.taffrail.client.transaction;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.taffrail.api.HeaderTranslator;
 import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.produce.TraceHeader;
 import io.taffrail.model.batch.RecordHeader;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +43,17 @@ final class SmallTransaction {
         records.clear();
         bytes = 0;
         return taken;
+    }
+
+    /** Returns the trace context of the first traced record, as the metadata of a call. */
+    Metadata trace() {
+        for (ProducerRecord record : records) {
+            TraceHeader trace = TraceHeader.sampled(record.headers());
+            if (trace != null) {
+                return trace.toMetadata();
+            }
+        }
+        return new Metadata();
     }
 
     /** Moves all records to a request. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.transaction;
 
+import io.grpc.Metadata;
 import io.taffrail.api.v1.CloseWriterRequest;
 import io.taffrail.api.v1.CloseWriterResponse;
 import io.taffrail.api.v1.OpenWriterRequest;
@@ -48,13 +49,13 @@ final class WriterCalls {
      * Commits a transaction. After any failure but an abort, closes the writer to learn the
      * outcome.
      */
-    CompletableFuture<Void> commit(TransactRequest.Builder request) {
+    CompletableFuture<Void> commit(TransactRequest.Builder request, Metadata trace) {
         int number = request.getNumber();
-        return UnaryCall.ask(
+        return UnaryCall.readWith(
+                        trace,
                         connection,
                         TransactionServiceGrpc.getTransactMethod(),
                         request.setWriter(writer).build(),
-                        true,
                         "cannot commit")
                 .thenAccept(committed -> {})
                 .exceptionallyCompose(thrown -> settle(number, thrown));

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.transaction;
 
+import io.grpc.Metadata;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.client.ProducerRecord;
@@ -68,6 +69,7 @@ final class WriterSession {
     CompletableFuture<Void> commit(List<GroupPosition> positions, Runnable onCommitted) {
         TransactRequest.Builder request =
                 TransactRequest.newBuilder().setNumber(number).addAllPositions(positions);
+        Metadata trace = small.trace();
         small.moveTo(request);
         CompletableFuture<Void> stored = isLarge ? streams.end(request) : DONE;
         if (!isLarge && request.getRecordsCount() == 0 && positions.isEmpty()) {
@@ -78,7 +80,7 @@ final class WriterSession {
                         .thenCompose(earlier -> stored)
                         .exceptionallyCompose(
                                 thrown -> CompletableFuture.failedFuture(abortedAfter(thrown)))
-                        .thenCompose(ready -> writer.commit(request))
+                        .thenCompose(ready -> writer.commit(request, trace))
                         .thenRun(onCommitted);
         lastSmallCommit = isLarge ? lastSmallCommit : lastCommit;
         isLarge = false;

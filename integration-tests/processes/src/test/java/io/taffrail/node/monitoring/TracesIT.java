@@ -13,11 +13,18 @@ import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TransactionSettings;
+import io.taffrail.client.TransactionalProducer;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.load.NodeChannel;
 import io.taffrail.node.monitoring.SpanReceiver.ReceivedSpan;
 import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -28,6 +35,26 @@ class TracesIT {
     private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
 
     private static final String STATE = "vendor=1,other=2";
+
+    /**
+     * Serves all tests, because the node repeats an export whose collector ends before it answers.
+     */
+    private static SpanReceiver collector;
+
+    @BeforeAll
+    static void startCollector() throws IOException {
+        collector = new SpanReceiver(SharedNode.COLLECTOR_PORT);
+    }
+
+    @AfterAll
+    static void stopCollector() {
+        collector.close();
+    }
+
+    @BeforeEach
+    void forgetSpans() {
+        collector.spans().clear();
+    }
 
     private static String context(String span) {
         return "00-" + TRACE + "-" + span + "-01";
@@ -48,8 +75,7 @@ class TracesIT {
         String produce = "1111111111111111";
         String append = "2222222222222222";
         String read = "3333333333333333";
-        try (SpanReceiver collector = new SpanReceiver(SharedNode.COLLECTOR_PORT);
-                NodeChannel channel = NodeChannel.to(node);
+        try (NodeChannel channel = NodeChannel.to(node);
                 TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
             channel.createTopic(TOPIC, 1);
             ProducerRecord record =
@@ -85,6 +111,33 @@ class TracesIT {
                                     .filter(span -> span.name().equals("append traced"))
                                     .map(ReceivedSpan::id)
                                     .toList());
+        }
+    }
+
+    @Test
+    void nodeContinuesTheTracesOfSmallAndLargeTransactions(NodeProcess node) throws Exception {
+        String topic = "traced-transactions";
+        String small = "4444444444444444";
+        String large = "5555555555555555";
+        try (NodeChannel channel = NodeChannel.to(node);
+                TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
+            channel.createTopic(topic, 1);
+            TransactionalProducer producer =
+                    client.newTransactionalProducer(topic, TransactionSettings.defaults());
+            for (String span : List.of(small, large)) {
+                producer.send(ProducerRecord.of(topic, "not traced"));
+                producer.send(
+                        ProducerRecord.of(topic, new byte[span.equals(large) ? 100_000 : 1])
+                                .withHeader("tracestate", STATE.getBytes(UTF_8))
+                                .withHeader("traceparent", context(span).getBytes(UTF_8)));
+                producer.commit();
+            }
+
+            Deadline.await("the node sends four spans", () -> collector.spans().size() == 4);
+            assertThat(collector.spans()).extracting(ReceivedSpan::state).containsOnly(STATE);
+            assertThat(collector.spans())
+                    .extracting(ReceivedSpan::name, ReceivedSpan::parentId)
+                    .contains(tuple("append " + topic, small), tuple("append " + topic, large));
         }
     }
 }
