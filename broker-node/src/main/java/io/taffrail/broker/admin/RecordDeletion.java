@@ -178,16 +178,20 @@ final class RecordDeletion {
         }
         long stableOffset = visible.get().endOffset();
         long end = before.orElse(stableOffset);
-        if (end > stableOffset) {
+        long highWatermark = leader.highWatermark().orElse(stableOffset);
+        if (end > highWatermark) {
             return new DeleteOutcome.Refused(
                     LogFailure.of(
                                     LogError.OFFSET_OUT_OF_RANGE,
                                     "before_offset "
                                             + end
                                             + " is above the high watermark "
-                                            + stableOffset)
+                                            + highWatermark)
                             .with("log_start_offset", logStart)
-                            .with("high_watermark", stableOffset));
+                            .with("high_watermark", highWatermark));
+        }
+        if (end > Math.max(stableOffset, logStart)) {
+            return DeleteOutcome.inTransaction(end, logStart, stableOffset);
         }
         return new DeleteOutcome.Deleted(Math.max(logStart, end));
     }

@@ -62,7 +62,7 @@ final class LogStartMoves {
             return new DeleteOutcome.Refused(outOfRange(before, highWatermark));
         }
         if (before > Math.max(stableOffset, log.logStartOffset())) {
-            return new DeleteOutcome.Refused(inTransaction(before, stableOffset));
+            return DeleteOutcome.inTransaction(before, log.logStartOffset(), stableOffset);
         }
         Optional<LogFailure> ended = epoch.ended();
         if (ended.isPresent()) {
@@ -76,15 +76,6 @@ final class LogStartMoves {
             LOG.warn("cannot delete the records of {} before {}", log.partition(), before, e);
             return new DeleteOutcome.Refused(FailedLog.of(log, e));
         }
-    }
-
-    private LogFailure inTransaction(long before, long stableOffset) {
-        return LogFailure.of(
-                        LogError.OFFSET_OUT_OF_RANGE,
-                        "cannot delete before offset %d: an open transaction begins at %d"
-                                .formatted(before, stableOffset))
-                .with("log_start_offset", log.logStartOffset())
-                .with("high_watermark", stableOffset);
     }
 
     private LogFailure outOfRange(long before, long highWatermark) {

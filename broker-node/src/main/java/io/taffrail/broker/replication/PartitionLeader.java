@@ -10,6 +10,7 @@ import io.taffrail.logstore.RecentEntries;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
@@ -161,5 +162,16 @@ public interface PartitionLeader {
         record Deleted(long logStartOffset) implements DeleteOutcome {}
 
         record Refused(LogFailure failure) implements DeleteOutcome {}
+
+        /** Returns the refusal to delete records at or above the stable offset (T13). */
+        static DeleteOutcome inTransaction(long before, long logStartOffset, long stableOffset) {
+            return new Refused(
+                    LogFailure.of(
+                                    LogError.OFFSET_OUT_OF_RANGE,
+                                    "cannot delete before offset %d: an open transaction begins at %d"
+                                            .formatted(before, stableOffset))
+                            .with("log_start_offset", logStartOffset)
+                            .with("high_watermark", stableOffset));
+        }
     }
 }
