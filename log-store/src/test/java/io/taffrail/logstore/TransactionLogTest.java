@@ -4,13 +4,18 @@ package io.taffrail.logstore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.files.NioFileSystem;
+import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.producer.ProducerSnapshot;
+import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.logstore.transaction.Visibility;
+import io.taffrail.model.Clock;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.Markers;
+import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
@@ -317,5 +322,92 @@ class TransactionLogTest {
 
         assertThat(((AppendResult.Rejected) result).failure().error())
                 .isEqualTo(LogError.OVERLOADED);
+    }
+
+    private PartitionLog openWithFullDisk(String name) throws IOException {
+        NioFileSystem files = new NioFileSystem();
+        DiskReserve all = new DiskReserve(files, folder, Clock.SYSTEM, Long.MAX_VALUE);
+        return PartitionLog.open(
+                new LogEnvironment(files, Clock.SYSTEM, Runnable::run, all, LogListener.NONE),
+                folder.resolve(name),
+                TestLogs.PARTITION,
+                CONFIG,
+                OptionalLong.empty());
+    }
+
+    @Test
+    void leadersAndFollowersWriteMarkersIntoTheDiskReserve() throws IOException {
+        ConfirmedShare share = write(WRITER, 0, 0, "committed");
+        try (PartitionLog follower = TestLogs.open(folder.resolve("follower"), CONFIG)) {
+            follower.appendAsFollower(entries(log, 1).get(0), 0, OptionalInt.empty());
+        }
+        log.close();
+        log = openWithFullDisk("log");
+        assertThat(refusal(TestLogs.batch(OTHER, 0, 0, "no room")).error())
+                .isEqualTo(LogError.DISK_FULL);
+
+        mark(WRITER, 0, share);
+
+        assertThat(visible(log)).containsExactly("committed");
+        try (PartitionLog follower = openWithFullDisk("follower")) {
+            follower.appendAsFollower(entries(log, 2).get(1), 1, OptionalInt.empty());
+            assertThat(visible(follower)).containsExactly("committed");
+        }
+    }
+
+    private LogFailure refusal(ProducedBatch batch) throws IOException {
+        return ((AppendResult.Rejected) log.appendAsLeader(batch, 0)).failure();
+    }
+
+    /** Gives only headers to the state, so that no gigabyte is written. */
+    @Test
+    void aShareMayHaveOneGibibyte() {
+        ProducedBatch batch = TestLogs.batch(WRITER, 0, 0, "x".repeat(1 << 20));
+        ByteBuffer header = ByteBuffer.allocate(RecordBatchLayout.HEADER_BYTES);
+        batch.writeHeader(header);
+        ProducerStates producers = new ProducerStates();
+        for (long left = (1L << 30) / batch.entryBytes(); left > 0; left--) {
+            assertThat(TransactionCheck.refusal(batch, false, producers, TestLogs.PARTITION))
+                    .isEmpty();
+            producers.transactions().stored(header, 0);
+        }
+
+        LogFailure refusal =
+                TransactionCheck.refusal(batch, false, producers, TestLogs.PARTITION).orElseThrow();
+
+        assertThat(refusal.error()).isEqualTo(LogError.TRANSACTION_TOO_LARGE);
+        assertThat(refusal.message()).contains("at most 1073741824 bytes");
+    }
+
+    @Test
+    void aLogThatRemembersTooManyAbortsRefusesNewTransactionsUntilATrim() throws IOException {
+        log.close();
+        NioFileSystem files = new NioFileSystem();
+        log =
+                PartitionLog.open(
+                        new LogEnvironment(
+                                files,
+                                Clock.SYSTEM,
+                                Runnable::run,
+                                new DiskReserve(files, folder, Clock.SYSTEM, 0),
+                                LogListener.NONE,
+                                new ProducerLimit(10)),
+                        folder.resolve("log"),
+                        TestLogs.PARTITION,
+                        CONFIG,
+                        OptionalLong.empty());
+        for (int number = 0; number < 8; number++) {
+            write(WRITER, number, 0, "aborted");
+            mark(WRITER, number, ConfirmedShare.NONE);
+        }
+
+        LogFailure refusal = refusal(TestLogs.batch(WRITER, 8, 0, "refused"));
+        assertThat(refusal.error()).isEqualTo(LogError.OVERLOADED);
+        assertThat(refusal.message()).contains("Trim the topic");
+
+        log.advanceHighWatermark(log.logEndOffset());
+        log.advanceLogStart(log.logEndOffset());
+        mark(WRITER, 8, write(WRITER, 8, 0, "committed"));
+        assertThat(visible(log)).containsExactly("committed");
     }
 }

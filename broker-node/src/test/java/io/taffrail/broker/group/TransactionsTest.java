@@ -4,7 +4,9 @@ package io.taffrail.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.ConfirmedShare;
+import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -213,5 +215,40 @@ class TransactionsTest {
         group.decide(new Event.CloseWriter(GROUP, 7, "CLOSED"));
         assertThat(open(-1, "", 0, "")).isEqualTo("OK");
         assertThat(group.state.table().writers().find(7)).isEmpty();
+    }
+
+    @Test
+    void aWriterWithTooManyUnmarkedSharesMustWait() {
+        TopicId wide = group.topic("wide", 1_000);
+        open(1);
+        for (int number = 0; number < 4; number++) {
+            List<Share> shares = new ArrayList<>();
+            for (int partition = 0; partition < 1_000; partition++) {
+                shares.add(new Share(number, new PartitionId(wide, partition), RECORDS));
+            }
+            assertThat(
+                            outcome(
+                                    group.ask(
+                                            new Event.Transact(
+                                                    GROUP,
+                                                    1,
+                                                    number,
+                                                    "a",
+                                                    shares,
+                                                    List.of(),
+                                                    Optional.empty(),
+                                                    Optional.empty()))))
+                    .isEqualTo("OK");
+        }
+
+        assertThat(commit(1, 4, "a")).isEqualTo("OVERLOADED");
+        assertThat(resolve(1, 4, 0)).as("undecided").isEmpty();
+
+        group.decide(
+                new Event.Marked(
+                        List.of(
+                                new WriterShare(
+                                        1, new Share(0, new PartitionId(wide, 0), RECORDS)))));
+        assertThat(commit(1, 4, "a")).isEqualTo("OK");
     }
 }

@@ -55,6 +55,7 @@ final class ProduceFixture {
     final CountingObserver observer = new CountingObserver();
     final GatedExecutor worker;
     final ProduceMethods methods;
+    final Forwarding forwarding;
     final Server server;
     final ManagedChannel channel;
 
@@ -76,11 +77,12 @@ final class ProduceFixture {
         this.directory = directory;
         this.worker = new GatedExecutor(workers);
         cluster.apply(TestImages.broker(BROKER_ID, "broker-3"));
+        forwarding = new Forwarding(peers, cluster, timer, worker, Clock.SYSTEM);
         ProduceServices services =
                 new ProduceServices(
                         BROKER_ID,
                         partitions,
-                        new Forwarding(peers, cluster, timer, worker, Clock.SYSTEM),
+                        forwarding,
                         cluster,
                         controller,
                         worker,

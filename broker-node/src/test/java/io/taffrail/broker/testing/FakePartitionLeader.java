@@ -48,6 +48,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class FakePartitionLeader implements PartitionLeader, AutoCloseable {
     private final PartitionLog log;
+    private volatile Optional<LeaderShares> shares = Optional.empty();
     private final ClientTraffic traffic = new ClientTraffic();
     private final LogQueues queues = new LogQueues(ForkJoinPool.commonPool());
     private final int leaderEpoch;
@@ -365,7 +366,11 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
 
     @Override
     public LeaderShares shares() {
-        throw new UnsupportedOperationException("tests of transactions use real replicas");
+        return shares.orElseThrow();
+    }
+
+    public void setShares(LeaderShares given) {
+        shares = Optional.of(given);
     }
 
     @Override

@@ -3,11 +3,13 @@ package io.taffrail.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.api.v1.Writer;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.ReplicaDescription;
 import io.taffrail.node.SampleFile;
+import io.taffrail.node.StubTransactions;
 import io.taffrail.node.Taffrail;
 import io.taffrail.node.Taffrail.Running;
 import io.taffrail.workload.Deadline;
@@ -18,6 +20,8 @@ import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that move partitions and leaders with the command line while clients are active. */
 interface MoveTests {
@@ -185,6 +189,59 @@ interface MoveTests {
         awaitReplicas(1);
         assertThat(operator().done("consume", "copied", "--until-end").out())
                 .isEqualTo("a\nb\nc\n");
+    }
+
+    @ParameterizedTest(name = "trimmed within an aborted transaction: {0}")
+    @ValueSource(booleans = {false, true})
+    default void aMovedReplicaKnowsOpenAndAbortedTransactions(boolean trimmed) throws Exception {
+        String topic = "moved-transactions-" + trimmed;
+        TaffrailClient.await(
+                observer()
+                        .through(0)
+                        .admin()
+                        .createTopic(NewTopic.named(topic).withAssignments(List.of(List.of(0)))));
+        observer().awaitInSync(0, topic);
+        observer().awaitInSync(1, topic);
+        StubTransactions log = new StubTransactions(cluster().stubs().channel(1), topic);
+        Writer aborted = log.begin("aborted");
+        log.append("plain");
+        log.append(aborted, "aborted");
+        log.commit(log.begin("committed"));
+        log.abort(aborted);
+        log.settle();
+        Writer open = log.begin("open");
+        log.append("held back");
+        long stableOffset = log.stableOffset();
+        if (trimmed) {
+            operator().done("topic", "trim", topic, "--partition", 0, "--before", 1);
+        }
+
+        operator()
+                .done(
+                        "cluster",
+                        "reassign",
+                        "--topic",
+                        topic,
+                        "--partition",
+                        0,
+                        "--to",
+                        1,
+                        "--watch");
+        observer()
+                .awaitPartition(
+                        1,
+                        topic,
+                        0,
+                        "is only on broker 1",
+                        partition ->
+                                brokers(partition).equals(List.of(1))
+                                        && partition.leaderId().orElse(-1) == 1);
+
+        assertThat(log.read()).containsExactly("plain", "committed");
+        assertThat(log.stableOffset()).isEqualTo(stableOffset);
+        log.commit(open);
+        log.settle();
+        assertThat(log.read()).containsExactly("plain", "committed", "open", "held back");
     }
 
     private void awaitReplicas(int count) throws Exception {

@@ -50,7 +50,9 @@ final class SimulatedDiskNode implements AutoCloseable {
         all.add("api.listen=" + api);
         all.add("http.listen=127.0.0.1:0");
         all.add("raft.listen=127.0.0.1:0");
-        all.add("disk.reserve.bytes=0");
+        if (sets.stream().noneMatch(set -> set.startsWith("disk.reserve.bytes="))) {
+            all.add("disk.reserve.bytes=0");
+        }
         all.add("api.stop.grace.ms=0");
         life = new LifeDisk(disk, data.resolve("raft"));
         node =

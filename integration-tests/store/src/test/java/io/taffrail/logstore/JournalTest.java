@@ -11,6 +11,11 @@ import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.LogVerifier;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
+import io.taffrail.logstore.transaction.TransactionId;
+import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.logstore.transaction.Visibility;
+import io.taffrail.model.ConfirmedShare;
+import io.taffrail.model.batch.WriterIds;
 import io.taffrail.testsupport.Operation;
 import io.taffrail.testsupport.Operation.Kind;
 import io.taffrail.testsupport.PowerCut;
@@ -508,5 +513,56 @@ class JournalTest {
         acknowledge(logs.get(0), "slow");
 
         assertThat(slow).containsExactly(Duration.ofSeconds(6));
+    }
+
+    @Test
+    void theReplayRestoresOpenAndAbortedTransactionsAlsoAfterATrim() throws IOException {
+        long aborted = WriterIds.of(1, 0, 1);
+        long later = WriterIds.of(1, 0, 2);
+        long open = WriterIds.of(1, 0, 3);
+        List<PartitionLog> written = logs.subList(0, 2);
+        for (PartitionLog log : written) {
+            var unused = log.appendAsLeader(SampleBatches.batch(aborted, 0, 0, "aborted"), 1);
+            acknowledge(log, "between");
+            unused = log.appendAsLeader(SampleBatches.batch(aborted, 0, 1, "aborted"), 1);
+            unused = log.appendMarker(new TransactionId(aborted, 0), ConfirmedShare.NONE, 1);
+            acknowledge(log, "after the abort");
+            log.advanceHighWatermark(log.logEndOffset());
+        }
+        written.get(1).advanceLogStart(2);
+        forced.clear();
+        for (PartitionLog log : written) {
+            var unused = log.appendAsLeader(SampleBatches.batch(later, 0, 0, "aborted"), 1);
+            unused = log.appendMarker(new TransactionId(later, 0), ConfirmedShare.NONE, 1);
+            unused = log.appendAsLeader(SampleBatches.batch(open, 0, 0, "open"), 1);
+            acknowledge(log, "held back");
+        }
+        assertThat(forced).containsOnly("journal");
+
+        cutPowerAndStart();
+
+        assertThat(readable(logs.get(0))).containsExactly(0L, 2L, 4L, 5L, 7L);
+        assertThat(readable(logs.get(1))).containsExactly(2L, 4L, 5L, 7L);
+        for (PartitionLog log : logs.subList(0, 2)) {
+            assertThat(log.logEndOffset()).isEqualTo(10);
+            assertThat(log.visibility(10).endOffset()).isEqualTo(8);
+            assertThat(log.openTransactions())
+                    .extracting(UndecidedShare::writerId)
+                    .containsExactly(open);
+        }
+    }
+
+    /** Returns the offsets of the entries that a reader gets, markers too. */
+    private static List<Long> readable(PartitionLog log) throws IOException {
+        Visibility visible = log.visibility(log.logEndOffset());
+        List<Long> offsets = new ArrayList<>();
+        for (long offset = log.logStartOffset(); offset < visible.endOffset(); offset++) {
+            try (LogSlice slice = (LogSlice) log.read(offset, offset + 1, 0)) {
+                if (!visible.aborted().contains(slice.copy(), 0)) {
+                    offsets.add(offset);
+                }
+            }
+        }
+        return offsets;
     }
 }

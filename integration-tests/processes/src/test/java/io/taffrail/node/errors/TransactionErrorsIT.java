@@ -97,4 +97,23 @@ class TransactionErrorsIT {
 
         refusal().isInvalid("positions[0].from_offset");
     }
+
+    @Test
+    void tooManyOrTooLargePositions() {
+        IntStream.rangeClosed(0, 1_000)
+                .forEach(
+                        partition ->
+                                request.addPositionsBuilder()
+                                        .setTopic(topic)
+                                        .setPartition(partition));
+        refusal().is(LogError.TRANSACTION_TOO_LARGE).with("limit", 1_000).says("positions");
+
+        request.removePositions(0)
+                .getPositionsBuilderList()
+                .forEach(position -> position.setMetadata("x".repeat(1_100)));
+        refusal()
+                .is(LogError.TRANSACTION_TOO_LARGE)
+                .with("limit", 1 << 20)
+                .says("bytes of positions");
+    }
 }

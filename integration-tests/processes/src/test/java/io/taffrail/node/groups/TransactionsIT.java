@@ -8,12 +8,17 @@ import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.CloseWriterRequest;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.ConsumeResponse;
+import io.taffrail.api.v1.DeleteRecordsRequest;
+import io.taffrail.api.v1.DeleteRecordsResult;
+import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
@@ -31,27 +36,39 @@ import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.TransactionShare;
 import io.taffrail.api.v1.Writer;
+import io.taffrail.client.Consumer;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.GroupConsumerSettings;
+import io.taffrail.client.PartitionRef;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
 import io.taffrail.client.TransactionSettings;
 import io.taffrail.client.TransactionalProducer;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
+import io.taffrail.node.StubTransactions;
 import io.taffrail.workload.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions on one real node, with bare stubs and with the Java client. */
 @ExtendWith(SharedNode.class)
@@ -344,5 +361,103 @@ class TransactionsIT {
             producer.commit();
         }
         assertThat(settled(topic)).isEqualTo(sent);
+    }
+
+    private DeleteRecordsResult trim(OptionalLong before, boolean validateOnly) {
+        DeleteRecordsRequest.Builder request =
+                DeleteRecordsRequest.newBuilder().setValidateOnly(validateOnly);
+        DeleteRecordsTarget.Builder target = request.addTargetsBuilder();
+        target.getPartitionBuilder().setTopic(topic);
+        before.ifPresent(target::setBeforeOffset);
+        return AdminServiceGrpc.newBlockingStub(channel)
+                .deleteRecords(request.build())
+                .getResults(0);
+    }
+
+    @Test
+    void aTrimStopsAtAnOpenTransaction() throws Exception {
+        StubTransactions partition = new StubTransactions(channel, topic);
+        partition.append("trimmed");
+        Writer writer = partition.begin("open");
+        partition.append("after");
+
+        for (boolean validateOnly : List.of(true, false)) {
+            LogFailure why =
+                    StatusTranslator.fromStatus(trim(OptionalLong.of(2), validateOnly).getError())
+                            .orElseThrow();
+            assertThat(why.error()).isEqualTo(LogError.OFFSET_OUT_OF_RANGE);
+            assertThat(why.message()).contains("an open transaction begins at 1");
+            assertThat(why.metadata()).containsEntry("high_watermark", "1");
+            assertThat(trim(OptionalLong.empty(), validateOnly).getLogStartOffset()).isOne();
+        }
+
+        partition.commit(writer);
+        partition.settle();
+        assertThat(partition.read()).containsExactly("open", "after");
+        assertThat(trim(OptionalLong.of(2), false).getLogStartOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void nothingOfATransactionWithTooManyPartitionsIsVisible() throws Exception {
+        try (TransactionalProducer producer =
+                client.newTransactionalProducer(topic, TransactionSettings.defaults())) {
+            for (int partition = 0; partition <= 1_000; partition++) {
+                producer.send(ProducerRecord.of(topic, "v").withPartition(partition));
+            }
+            assertThatThrownBy(producer::commit).hasMessageContaining("at most 1000 partitions");
+        }
+        assertThat(settled(topic)).isEmpty();
+
+        Writer writer = open(60_000);
+        append(writer.getProducerId(), "sent before");
+        TransactRequest.Builder request = TransactRequest.newBuilder().setWriter(writer);
+        for (int partition = 0; partition <= 1_000; partition++) {
+            request.addSharesBuilder().setTopic(topic).setPartition(partition).setRecordCount(1);
+        }
+        assertThatThrownBy(() -> commit(request)).hasMessageContaining("at most 1000 partitions");
+        assertThat(
+                        transactions
+                                .closeWriter(
+                                        CloseWriterRequest.newBuilder().setWriter(writer).build())
+                                .getCommittedCount())
+                .isZero();
+        assertThat(settled(topic)).isEmpty();
+    }
+
+    @ParameterizedTest(name = "in {0} partitions")
+    @ValueSource(ints = {1, 2})
+    @Tag("soak")
+    @Timeout(900)
+    void nothingOfATransactionAboveOneGibibyteIsVisible(int partitions) throws Exception {
+        byte[] value = new byte[1 << 19];
+        new Random(1).nextBytes(value);
+        List<String> topics = List.of(topic, output).subList(0, partitions);
+        try (TransactionalProducer producer =
+                client.newTransactionalProducer(
+                        topic,
+                        TransactionSettings.defaults().withTimeout(Duration.ofMinutes(15)))) {
+            for (int i = 0; i < (1 << 30) / value.length; i++) {
+                producer.send(ProducerRecord.of(topics.get(i % partitions), value));
+            }
+            assertThatThrownBy(producer::commit)
+                    .hasMessageContaining("at most 1073741824 bytes")
+                    .isInstanceOfSatisfying(
+                            TaffrailException.class,
+                            e ->
+                                    assertThat(e.metadata())
+                                            .containsEntry("cause", "TRANSACTION_TOO_LARGE"));
+        }
+
+        Consumer reader = client.newConsumer();
+        for (String name : topics) {
+            TaffrailClient.await(client.newProducer().send(ProducerRecord.of(name, "end")));
+            reader.assign(PartitionRef.of(name, 0), StartFrom.earliest());
+        }
+        List<Integer> sizes = new ArrayList<>();
+        while (sizes.size() < partitions) {
+            reader.poll(Duration.ofSeconds(1)).forEach(record -> sizes.add(record.value().length));
+        }
+        assertThat(sizes).containsOnly("end".length());
+        topics.forEach(name -> TaffrailClient.await(client.admin().deleteTopic(name)));
     }
 }

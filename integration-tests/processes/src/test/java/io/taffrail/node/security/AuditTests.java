@@ -3,6 +3,8 @@ package io.taffrail.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.taffrail.api.v1.AbortTransactionRequest;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.DeleteRecordsRequest;
@@ -10,9 +12,14 @@ import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.api.v1.Position;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.WatchTopicsRequest;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.model.LogError;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -124,5 +131,61 @@ abstract class AuditTests {
 
         assertThat(Calls.audited(node, "token:odd").get("detail").asText()).endsWith(name);
         assertThat(linesWith("token:odd")).singleElement().asString().isASCII();
+    }
+
+    @Test
+    void logsOfTransactionsOnlyRefusalsAbortsAndPositionsFromOutside() throws Exception {
+        node.createTopics("ledger");
+        node.allow("token:clerk admin topic:ledger", "token:clerk admin group:ledger-group");
+        var transactions =
+                TransactionServiceGrpc.newBlockingStub(node.channel(node.token("clerk")));
+        Writer writer =
+                transactions
+                        .openWriter(
+                                OpenWriterRequest.newBuilder().setGroupId("ledger-group").build())
+                        .getWriter();
+        TransactRequest.Builder request = TransactRequest.newBuilder().setWriter(writer);
+        request.addRecordsBuilder()
+                .setTopic("ledger")
+                .addRecordsBuilder()
+                .setValue(ByteString.copyFromUtf8("private"));
+        var unused = transactions.transact(request.build());
+
+        request.setNumber(1)
+                .addPositionsBuilder()
+                .setTopic("ledger")
+                .setTopicId(node.admin().describeTopic("ledger").join().topicId().toString())
+                .setPosition(Position.getDefaultInstance())
+                .setFromOffset(0)
+                .setMetadata("private");
+        unused = transactions.transact(request.build());
+        request.setNumber(2).getRecordsBuilder(0).setTopic("salaries");
+        assertThat(Calls.refusal(() -> transactions.transact(request.build())).error())
+                .isEqualTo(LogError.ACCESS_DENIED);
+        var unusedAbort =
+                transactions.abortTransaction(
+                        AbortTransactionRequest.newBuilder().setWriter(writer).build());
+
+        assertThat(linesWith("\"principal\":\"token:clerk\""))
+                .noneMatch(line -> line.contains("private"))
+                .satisfiesExactly(
+                        line ->
+                                assertThat(line)
+                                        .contains(
+                                                "TransactionService/Transact",
+                                                "\"result\":\"OK\"",
+                                                "ledger-group",
+                                                "positions"),
+                        line ->
+                                assertThat(line)
+                                        .contains(
+                                                "TransactionService/Transact",
+                                                "ACCESS_DENIED",
+                                                "write topic:salaries"),
+                        line ->
+                                assertThat(line)
+                                        .contains(
+                                                "TransactionService/AbortTransaction",
+                                                "ledger-group"));
     }
 }

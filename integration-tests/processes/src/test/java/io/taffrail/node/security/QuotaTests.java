@@ -4,22 +4,28 @@ package io.taffrail.node.security;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.base.Stopwatch;
+import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.BlockingClientCall;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
+import io.taffrail.node.StubTransactions;
 import io.taffrail.node.errors.Provokes;
 import io.taffrail.node.monitoring.MetricsPage;
 import io.taffrail.workload.Deadline;
@@ -213,5 +219,42 @@ public abstract class QuotaTests {
                 .lines()
                 .filter(line -> line.contains("token:job-"))
                 .toList();
+    }
+
+    @Test
+    void recordsInTransactCountAsBytesIn() throws Exception {
+        ManagedChannel channel = node.channel(limited("transactor", 1000, 0, 0));
+        node.allow("token:transactor read group:transactor");
+        var transactions = TransactionServiceGrpc.newBlockingStub(channel);
+        TransactRequest.Builder request =
+                TransactRequest.newBuilder()
+                        .setWriter(
+                                transactions
+                                        .openWriter(
+                                                OpenWriterRequest.newBuilder()
+                                                        .setGroupId("transactor")
+                                                        .build())
+                                        .getWriter());
+        request.addRecordsBuilder()
+                .setTopic("transactor")
+                .addRecordsBuilder()
+                .setValue(ByteString.copyFrom(new byte[RECORD_BYTES]));
+        var unused = transactions.transact(request.build());
+        request.setNumber(1);
+
+        assertThat(
+                        List.of(
+                                Calls.refusal(() -> transactions.transact(request.build())),
+                                Calls.refusal(() -> Calls.append(channel, "transactor", 1))))
+                .extracting(LogFailure::error)
+                .containsOnly(LogError.QUOTA_EXCEEDED);
+
+        node.admin()
+                .alterAccess(AccessChange.set(Quota.none(NamePattern.parse("token:transactor"))))
+                .join();
+        unused = transactions.transact(request.build()); // the refusal has not closed the writer
+        StubTransactions log = new StubTransactions(channel, "transactor");
+        log.settle();
+        assertThat(log.read()).hasSize(2);
     }
 }

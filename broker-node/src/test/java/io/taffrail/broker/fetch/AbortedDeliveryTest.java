@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.fetch;
+
+import static io.taffrail.broker.fetch.FetchFixture.openAt;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.api.v1.ConsumedRecord;
+import io.taffrail.api.v1.Delivery;
+import io.taffrail.api.v1.FetchOpen;
+import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.ReadResponse;
+import io.taffrail.api.v1.RecordBatch;
+import io.taffrail.broker.testing.FakePartitionLeader;
+import io.taffrail.logstore.AppendResult;
+import io.taffrail.logstore.transaction.TransactionId;
+import io.taffrail.model.ConfirmedShare;
+import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.model.batch.WriterIds;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Tests that no form of delivery has aborted or open records (T10, T11). */
+class AbortedDeliveryTest {
+    private static final long ABORTED = WriterIds.of(1, 0, 1);
+    private static final long COMMITTED = WriterIds.of(1, 0, 2);
+    private static final long OPEN = WriterIds.of(1, 0, 3);
+    private static final long STABLE_OFFSET = 11;
+    private static final List<String> VISIBLE =
+            List.of("2:plain", "3:plain", "6:committed", "7:committed");
+
+    private FetchFixture fixture;
+    private FakePartitionLeader leader;
+
+    @BeforeEach
+    void start(@TempDir Path directory) {
+        fixture = new FetchFixture(directory);
+        leader = fixture.lead("a");
+    }
+
+    @AfterEach
+    void stop() {
+        fixture.close();
+    }
+
+    /** Writes aborted batches first, between the others, and last. */
+    private void write(Compression codec) throws IOException {
+        append(codec, ABORTED, 0, "aborted", "aborted");
+        Batches.append(leader, Batches.of(codec, "plain", "plain"));
+        append(codec, ABORTED, 2, "aborted", "aborted");
+        append(codec, COMMITTED, 0, "committed", "committed");
+        mark(COMMITTED, new ConfirmedShare(2, 7, 1));
+        append(codec, ABORTED, 4, "aborted");
+        mark(ABORTED, ConfirmedShare.NONE);
+        append(codec, OPEN, 0, "open");
+    }
+
+    private void append(Compression codec, long writer, int sequence, String... values) {
+        RecordBatchBuilder builder = new RecordBatchBuilder(codec).producer(writer, 0, sequence);
+        for (String value : values) {
+            builder.append(1_000, null, value.getBytes(UTF_8), List.of());
+        }
+        Batches.append(leader, builder.build());
+    }
+
+    private void mark(long writer, ConfirmedShare share) throws IOException {
+        assertThat(leader.log().appendMarker(new TransactionId(writer, 0), share, 1))
+                .isInstanceOf(AppendResult.Appended.class);
+    }
+
+    private List<FetchResponse> readAll(FetchOpen.Builder open) {
+        FetchReader reader = fixture.read(open);
+        List<FetchResponse> answers = new ArrayList<>();
+        do {
+            answers.add(reader.next());
+        } while (answers.get(answers.size() - 1).getNext().getOffset() < STABLE_OFFSET);
+        assertThat(answers).extracting(FetchResponse::getHighWatermark).containsOnly(STABLE_OFFSET);
+        return answers;
+    }
+
+    private static List<String> texts(Stream<ConsumedRecord> records) {
+        return records.map(record -> record.getOffset() + ":" + record.getValue().toStringUtf8())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @EnumSource(Compression.class)
+    void batchesThatAreEncodedAgain(Compression codec) throws IOException {
+        write(codec);
+
+        for (int start = 0; start < 2; start++) {
+            for (int responseBytes : List.of(0, 1)) {
+                List<FetchResponse> answers =
+                        readAll(
+                                openAt("a", start)
+                                        .setMaxResponseBytes(responseBytes)
+                                        .addAcceptCompressionValue(Compression.NONE.id()));
+
+                assertThat(Batches.records(answers)).isEqualTo(VISIBLE);
+                assertThat(answers)
+                        .flatExtracting(FetchResponse::getBatchesList)
+                        .extracting(RecordBatch::getCompressionValue)
+                        .containsOnly(Compression.NONE.id());
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Compression.class)
+    void singleRecords(Compression codec) throws IOException {
+        write(codec);
+
+        for (int start = 0; start < 2; start++) {
+            for (int responseBytes : List.of(0, 1)) {
+                List<FetchResponse> answers =
+                        readAll(
+                                openAt("a", start)
+                                        .setMaxResponseBytes(responseBytes)
+                                        .setDelivery(Delivery.DELIVERY_RECORDS));
+
+                assertThat(
+                                texts(
+                                        answers.stream()
+                                                .flatMap(
+                                                        answer ->
+                                                                answer.getRecordsList().stream())))
+                        .isEqualTo(VISIBLE);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(Compression.class)
+    void readOfOneRecordAtATime(Compression codec) throws IOException {
+        write(codec);
+        ReadRequest.Builder request = ReadRequest.newBuilder().setTopic("a").setMaxRecords(1);
+        request.getStartBuilder().getPositionBuilder().setOffset(0);
+        List<ConsumedRecord> records = new ArrayList<>();
+
+        for (int calls = 0; calls < STABLE_OFFSET; calls++) {
+            ReadResponse answer = fixture.blocking().read(request.build());
+            records.addAll(answer.getRecordsList());
+            request.getStartBuilder().setPosition(answer.getNext());
+        }
+
+        assertThat(texts(records.stream())).isEqualTo(VISIBLE);
+        assertThat(request.getStart().getPosition().getOffset()).isEqualTo(STABLE_OFFSET);
+    }
+}
