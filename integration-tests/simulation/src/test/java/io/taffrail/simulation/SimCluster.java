@@ -48,6 +48,7 @@ public final class SimCluster {
     private final BrokerFarewell farewell;
     private final SimTable table;
     private final Optional<SimGroup> group;
+    private final Optional<SimTransactions> transactions;
     private final SimCopies copies = new SimCopies(this);
     private boolean topicMade;
     private TopicId topicId;
@@ -90,6 +91,8 @@ public final class SimCluster {
         topicCycle = new SimTopicCycle(this, admin, clients.door());
         farewell = new BrokerFarewell(this, admin);
         table = new SimTable(this);
+        transactions =
+                options.writers() ? Optional.of(new SimTransactions(this)) : Optional.empty();
     }
 
     private static String listed(SimController controller) {
@@ -103,14 +106,21 @@ public final class SimCluster {
         require("every broker is ready", () -> brokers.stream().allMatch(SimBroker::isReady));
         createTopic();
         table.create();
-        require("the topics are made", () -> topicMade && table.isMade());
+        transactions.ifPresent(SimTransactions::create);
+        require(
+                "the topics are made",
+                () ->
+                        topicMade
+                                && table.isMade()
+                                && transactions.map(SimTransactions::isMade).orElse(true));
         topicId = image().topic(TOPIC).orElseThrow().topic().topicId();
         clients.work(TOPIC, options.partitions());
         table.work();
         group.ifPresent(SimGroup::start);
+        transactions.ifPresent(SimTransactions::work);
     }
 
-    private long committedEnd(int partition) {
+    long committedEnd(int partition) {
         return invariants.committedEnd(topicId, partition);
     }
 
@@ -188,6 +198,7 @@ public final class SimCluster {
         group.ifPresent(SimGroup::heal);
         clients.stopProducing();
         table.stop();
+        transactions.ifPresent(SimTransactions::stop);
         settle(
                 "all that was sent is answered",
                 () -> clients.allAnswered() && table.isIdle(),
@@ -200,7 +211,16 @@ public final class SimCluster {
                 enough);
         settle("every partition is whole again", this::isWhole, enough);
         group.ifPresent(this::settle);
-        invariants.checkLogs(image(), entry -> !table.holds(entry), brokers);
+        transactions.ifPresent(
+                present -> present.settle((what, condition) -> settle(what, condition, enough)));
+        invariants.checkLogs(
+                image(),
+                entry ->
+                        !table.holds(entry)
+                                && transactions
+                                        .filter(present -> present.compacts(entry))
+                                        .isEmpty(),
+                brokers);
         table.check(image());
         clients.readAnew(TOPIC);
         settle("all that was acknowledged can be read", clients::allRead, enough);

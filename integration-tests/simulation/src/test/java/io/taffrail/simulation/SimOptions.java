@@ -9,6 +9,7 @@ import java.util.Optional;
  *
  * @param flush of the topic: {@code commit} or {@code os}
  * @param group bug of the coordinators, which may be {@code NONE}; empty if no group reads
+ * @param writers whether clients run transactions; not together with {@code group}
  */
 public record SimOptions(
         int controllers,
@@ -17,8 +18,9 @@ public record SimOptions(
         int replicationFactor,
         int minIsr,
         String flush,
-        Optional<GroupBug> group) {
-    /** Creates the options of a cluster without a consumer group. */
+        Optional<GroupBug> group,
+        boolean writers) {
+    /** Creates the options of a cluster without a consumer group and writers. */
     public SimOptions(
             int controllers,
             int brokers,
@@ -26,7 +28,15 @@ public record SimOptions(
             int replicationFactor,
             int minIsr,
             String flush) {
-        this(controllers, brokers, partitions, replicationFactor, minIsr, flush, Optional.empty());
+        this(
+                controllers,
+                brokers,
+                partitions,
+                replicationFactor,
+                minIsr,
+                flush,
+                Optional.empty(),
+                false);
     }
 
     /** One controller, one broker, one replica. */
@@ -40,12 +50,19 @@ public record SimOptions(
 
     public SimOptions withFlush(String policy) {
         return new SimOptions(
-                controllers, brokers, partitions, replicationFactor, minIsr, policy, group);
+                controllers,
+                brokers,
+                partitions,
+                replicationFactor,
+                minIsr,
+                policy,
+                group,
+                writers);
     }
 
     public SimOptions withBrokers(int count) {
         return new SimOptions(
-                controllers, count, partitions, replicationFactor, minIsr, flush, group);
+                controllers, count, partitions, replicationFactor, minIsr, flush, group, writers);
     }
 
     public SimOptions withGroup(GroupBug bug) {
@@ -56,6 +73,12 @@ public record SimOptions(
                 replicationFactor,
                 minIsr,
                 flush,
-                Optional.of(bug));
+                Optional.of(bug),
+                writers);
+    }
+
+    public SimOptions withWriters() {
+        return new SimOptions(
+                controllers, brokers, partitions, replicationFactor, minIsr, flush, group, true);
     }
 }

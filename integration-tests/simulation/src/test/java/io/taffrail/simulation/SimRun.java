@@ -85,6 +85,8 @@ record SimRun(
 
     /** Returns whether a line is about a client's request. These lines are too many to be shown. */
     private static boolean isOfClients(String line) {
-        return line.contains(" ack ") || line.contains(" read to ");
+        return line.contains(" ack ")
+                || line.contains(" read to ")
+                || line.contains(" committed: ");
     }
 }

@@ -3,6 +3,7 @@ package io.taffrail.simulation;
 
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
@@ -85,7 +86,7 @@ final class StoredDataInvariants {
                             RecordBatchLayout.producerId(entries, at),
                             RecordBatchLayout.producerEpoch(entries, at),
                             RecordBatchLayout.baseSequence(entries, at));
-            if (batch.producerId() != 0 && !stored.add(batch)) {
+            if (batch.producerId() != 0 && !Markers.isMarker(entries, at) && !stored.add(batch)) {
                 violated.accept("I9: %s is stored twice in %s".formatted(batch, entry));
             }
             at += RecordBatchLayout.entryBytes(entries, at);

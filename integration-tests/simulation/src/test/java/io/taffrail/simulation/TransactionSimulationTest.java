@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
+
+import io.taffrail.testseed.BuildSlice;
+import java.time.Duration;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests transactions in whole clusters, while their nodes, disks and networks have faults. */
+final class TransactionSimulationTest {
+    private static final Duration FAULTS_LAST = Duration.ofSeconds(15);
+    private static final SimOptions OPTIONS = SimOptions.ROOMY.withWriters();
+    private static final int SEEDS = Integer.getInteger("simulation.writer.seeds", 200);
+
+    private static SimRun holds(long seed) {
+        SimRun run = SimRun.of(seed, OPTIONS, PlantedBug.NONE, SimFault.all(), FAULTS_LAST);
+        assertThat(run.wrong()).describedAs(() -> run.wrong() + " in " + run.report()).isEmpty();
+        assertThat(run.trace())
+                .describedAs("seed %d", seed)
+                .anyMatch(line -> line.contains(" committed: "));
+        return run;
+    }
+
+    @Test
+    void transactionsAreWholeThroughFaultsOfNodes() {
+        holds(Long.getLong("simulation.seed", 1L + BuildSlice.of(SEEDS)));
+    }
+
+    @Tag("soak")
+    @Test
+    void transactionsAreWholeForLong() {
+        long first = Long.getLong("simulation.first", 1);
+        assertAll(LongStream.range(first, first + SEEDS).mapToObj(seed -> () -> holds(seed)));
+    }
+
+    @Tag("soak")
+    @Test
+    void aSeedDeterminesItsRun() {
+        assertThat(holds(1).trace()).isEqualTo(holds(1).trace());
+    }
+}
