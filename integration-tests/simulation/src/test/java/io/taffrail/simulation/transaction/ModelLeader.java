@@ -183,11 +183,13 @@ final class ModelLeader {
             long ageMs = world.nowMs() - sinceMs;
             if (ageMs > ModelWorld.TIMEOUT_MS && world.has(TransactionBug.LEADER_ABORTS_ALONE)) {
                 appendMarker(open.id(), ConfirmedShare.NONE);
-            } else if (ageMs > ModelWorld.TIMEOUT_MS
-                    && world.has(TransactionBug.OPEN_TRANSACTION_EXPIRES)) {
-                replica.alter(StoredTransactions::withoutOpen);
+
             } else if (ageMs > 0 && !world.has(TransactionBug.LEADER_NEVER_ASKS)) {
                 ask(open.id(), ageMs);
+            }
+            if (ageMs > ModelWorld.TIMEOUT_MS
+                    && world.has(TransactionBug.OPEN_TRANSACTION_EXPIRES)) {
+                replica.alter(StoredTransactions::withoutOpen);
             }
         }
         read();
