@@ -29,7 +29,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -56,7 +55,8 @@ class MoneyTransferIT {
     private final List<Process> workers = new ArrayList<>();
     private final ScheduledExecutorService feeder = Executors.newSingleThreadScheduledExecutor();
     private final List<CompletableFuture<RecordMetadata>> transfers = new CopyOnWriteArrayList<>();
-    private final List<String> postings = new ArrayList<>();
+    private final Ledger ledger = new Ledger();
+    private int endedPartitions;
     private ClusterProcesses cluster;
     private TaffrailClient client;
     private Consumer reader;
@@ -150,18 +150,7 @@ class MoneyTransferIT {
         awaitAllSoFar();
         awaitEndOfAllLogs();
 
-        List<String> expected =
-                IntStream.range(0, transfers.size())
-                        .mapToObj(MoneyWorker::postingsOf)
-                        .flatMap(List::stream)
-                        .sorted()
-                        .toList();
-        assertThat(postings.stream().sorted().toList()).isEqualTo(expected);
-        assertThat(
-                        postings.stream()
-                                .mapToLong(posting -> Long.parseLong(posting.split(" ", -1)[2]))
-                                .sum())
-                .isZero();
+        ledger.requireExactly(transfers.size());
         System.out.printf(
                 "%d faults, %d transfers, %d failed rounds of workers%n",
                 harms.size(),
@@ -238,16 +227,7 @@ class MoneyTransferIT {
                 "the postings of " + count + " transfers",
                 () -> {
                     read();
-                    return postings.stream()
-                                    .filter(
-                                            posting ->
-                                                    Integer.parseInt(
-                                                                    posting.substring(
-                                                                            0,
-                                                                            posting.indexOf(' ')))
-                                                            < count)
-                                    .count()
-                            >= 2L * count;
+                    return ledger.hasAll(count);
                 });
     }
 
@@ -255,8 +235,18 @@ class MoneyTransferIT {
         for (List<ConsumerRecord> records = reader.poll(POLL);
                 !records.isEmpty();
                 records = reader.poll(Duration.ZERO)) {
-            records.forEach(
-                    record -> postings.add(new String(record.value(), StandardCharsets.UTF_8)));
+            records.forEach(this::check);
+        }
+    }
+
+    private void check(ConsumerRecord record) {
+        String value = new String(record.value(), StandardCharsets.UTF_8);
+        if (value.equals("end")) {
+            endedPartitions++;
+        } else {
+            ledger.add(
+                    value,
+                    StandardCharsets.UTF_8.decode(record.headers().get(0).value()).toString());
         }
     }
 
@@ -274,8 +264,7 @@ class MoneyTransferIT {
                 "no transaction is open",
                 () -> {
                     read();
-                    return Collections.frequency(postings, "end") == 3;
+                    return endedPartitions == 3;
                 });
-        postings.removeIf("end"::equals);
     }
 }

@@ -11,6 +11,7 @@ import io.taffrail.client.TransactionalProducer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 
 /** Process that turns each transfer into a debit and a credit, until it is killed. */
 public final class MoneyWorker {
@@ -34,8 +35,10 @@ public final class MoneyWorker {
                         GroupConsumerSettings.defaults().withAutoCommit(false));
         TransactionalProducer producer = client.newTransactionalProducer(consumer);
         for (int round = 0; ; round++) {
+            byte[] transaction = UUID.randomUUID().toString().getBytes(StandardCharsets.UTF_8);
             try {
-                consumer.poll(Duration.ofMillis(100)).forEach(transfer -> post(transfer, producer));
+                consumer.poll(Duration.ofMillis(100))
+                        .forEach(transfer -> post(transfer, transaction, producer));
                 if (round % 3 == 0) {
                     producer.commit();
                 } else {
@@ -48,13 +51,16 @@ public final class MoneyWorker {
         }
     }
 
-    private static void post(ConsumerRecord transfer, TransactionalProducer producer) {
+    private static void post(
+            ConsumerRecord transfer, byte[] transaction, TransactionalProducer producer) {
         int id = Integer.parseInt(new String(transfer.value(), StandardCharsets.UTF_8));
         byte[] padding = new byte[id % LARGE == 0 ? 40_000 : 0];
         for (String posting : postingsOf(id)) {
             String account = posting.split(" ", -1)[1];
             producer.send(
-                    ProducerRecord.of(POSTINGS, account, posting).withHeader("padding", padding));
+                    ProducerRecord.of(POSTINGS, account, posting)
+                            .withHeader("transaction", transaction)
+                            .withHeader("padding", padding));
         }
     }
 
