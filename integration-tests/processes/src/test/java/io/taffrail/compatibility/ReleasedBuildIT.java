@@ -4,10 +4,12 @@ package io.taffrail.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.taffrail.api.v1.Writer;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
+import io.taffrail.node.StubTransactions;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -152,6 +154,38 @@ class ReleasedBuildIT {
                 assertThat(released.run(api, member).out()).contains("0\n1\n");
                 assertThat(released.run(api, member).out()).contains("2\n3\n");
             }
+        }
+    }
+
+    @Test
+    void itsClientSeesOnlyCommittedRecordsAndReachesTheEnd(@TempDir Path other) throws Exception {
+        try (NodeProcess present = NodeProcess.start(other, "disk.reserve.bytes=0");
+                ReleasedReaders readers = new ReleasedReaders(released, present.api(), other)) {
+            assertThat(
+                            released.run(present.api(), "topic", "create", "t", "--partitions", "1")
+                                    .exitCode())
+                    .isZero();
+            StubTransactions log = new StubTransactions(readers.channel(), "t");
+            Writer aborted = log.begin("aborted");
+            log.append("plain");
+            log.commit(log.begin("committed"));
+            log.append(aborted, "aborted");
+            log.abort(aborted);
+            log.settle();
+            Writer open = log.begin("open");
+            log.append("held back");
+
+            readers.start(release.hasGroupsAndRules());
+            readers.requireAtEnd("plain", "committed");
+
+            log.commit(open);
+            log.abort(log.begin("aborted at the end"));
+            log.settle();
+            readers.requireAtEnd("plain", "committed", "open", "held back");
+
+            log.commit(log.begin("before a marker"));
+            log.settle();
+            readers.requireAtEnd("plain", "committed", "open", "held back", "before a marker");
         }
     }
 

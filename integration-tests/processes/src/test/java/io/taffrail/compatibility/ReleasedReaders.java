@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.compatibility;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Channel;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.model.HostPort;
+import io.taffrail.node.ReleasedBuild;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Commands of a released build that keep reading the topic "t": alone, and in the group "g". */
+final class ReleasedReaders implements AutoCloseable {
+    private final ReleasedBuild released;
+    private final HostPort api;
+    private final Path folder;
+    private final ManagedChannel channel;
+    private final Map<Path, Process> byOutput = new LinkedHashMap<>();
+    private boolean hasMember;
+
+    ReleasedReaders(ReleasedBuild released, HostPort api, Path folder) {
+        this.released = released;
+        this.api = api;
+        this.folder = folder;
+        this.channel =
+                Grpc.newChannelBuilder(api.toString(), InsecureChannelCredentials.create()).build();
+    }
+
+    Channel channel() {
+        return channel;
+    }
+
+    void start(boolean withMember) throws IOException {
+        hasMember = withMember;
+        start("alone");
+        if (withMember) {
+            start("member", "--group", "g");
+        }
+    }
+
+    private void start(String name, String... options) throws IOException {
+        List<String> command = released.java();
+        command.addAll(
+                List.of("io.taffrail.cli.Main", "--bootstrap", api.toString(), "consume", "t"));
+        command.addAll(List.of(options));
+        Path output = folder.resolve(name);
+        byOutput.put(
+                output,
+                new ProcessBuilder(command)
+                        .redirectOutput(output.toFile())
+                        .redirectError(folder.resolve(name + ".err").toFile())
+                        .start());
+    }
+
+    /** Checks that these readers and a new one get exactly the values, and that no lag is left. */
+    void requireAtEnd(String... values) throws Exception {
+        for (Path output : byOutput.keySet()) {
+            Deadline.await(
+                    output + " has all values",
+                    () -> Files.readAllLines(output).size() >= values.length);
+        }
+        if (hasMember) {
+            // A released member commits the offset after its last record, not that after a marker.
+            Deadline.await("the group has no lag", this::hasNoLag);
+            assertThat(run("group", "describe", "g")).containsPattern("(?m)^t +0 +\\d+ +0 ");
+        }
+        assertThat(run("consume", "t", "--until-end").lines()).containsExactly(values);
+        for (Path output : byOutput.keySet()) {
+            assertThat(Files.readAllLines(output)).as("%s", output).containsExactly(values);
+        }
+        assertThat(byOutput.values()).allMatch(Process::isAlive);
+    }
+
+    private String run(String... arguments) throws Exception {
+        List<String> all = new ArrayList<>(List.of("--bootstrap", api.toString()));
+        all.addAll(List.of(arguments));
+        ReleasedBuild.Outcome outcome = released.runForStdout(all);
+        assertThat(outcome.exitCode()).as("exit code of %s", all).isZero();
+        return outcome.out();
+    }
+
+    private boolean hasNoLag() {
+        return GroupServiceGrpc.newBlockingStub(channel)
+                .describeGroup(DescribeGroupRequest.newBuilder().setGroupId("g").build())
+                .getPartitionsList()
+                .stream()
+                .anyMatch(partition -> partition.hasLagRecords() && partition.getLagRecords() == 0);
+    }
+
+    @Override
+    public void close() {
+        byOutput.values().forEach(process -> process.destroyForcibly().onExit().join());
+        channel.shutdownNow();
+    }
+}
