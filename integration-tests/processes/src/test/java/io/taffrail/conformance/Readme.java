@@ -15,7 +15,10 @@ import java.util.function.Function;
 final class Readme {
     private Readme() {}
 
-    /** Runs each program that is followed by a block {@code output}, and compares. All must be. */
+    /**
+     * Runs each program, and compares with the block {@code output} that follows it. Code without
+     * such a block is the transaction example.
+     */
     static void runExamples(
             Toolchain toolchain, Path project, String bootstrap, Function<Path, Command> runner)
             throws IOException {
@@ -24,17 +27,32 @@ final class Readme {
                         .filter(block -> !block.language().equals("sh"))
                         .toList();
         assertThat(blocks).isNotEmpty();
-        for (int i = 0; i < blocks.size(); i += 2) {
+        for (int i = 0; i < blocks.size(); i++) {
             Path file =
                     Files.createDirectories(project.resolve("example" + i))
                             .resolve("main." + toolchain.extension());
-            Files.writeString(file, blocks.get(i).code().replace("localhost:9650", bootstrap));
+            Page.Block example = blocks.get(i);
+            boolean isProgram =
+                    i + 1 < blocks.size() && blocks.get(i + 1).language().equals("output");
+            String program =
+                    isProgram ? example.code() : aroundTransaction(toolchain, example.code());
+            String expected = isProgram ? blocks.get(++i).code() : "received 5 EUR\n";
+            Files.writeString(file, program.replace("localhost:9650", bootstrap));
             Path output = file.resolveSibling("output");
             runner.apply(file).in(project).printingTo(output).run().requireDone();
-            assertThat(blocks.get(i + 1).language()).isEqualTo("output");
-            assertThat(output)
-                    .as("output of line %d", blocks.get(i).line())
-                    .hasContent(blocks.get(i + 1).code());
+            assertThat(output).as("output of line %d", example.line()).hasContent(expected);
         }
+    }
+
+    private static String aroundTransaction(Toolchain toolchain, String example)
+            throws IOException {
+        assertThat(example.lines())
+                .as("an example without a block 'output'")
+                .hasSizeLessThanOrEqualTo(5);
+        Path frame =
+                Path.of(
+                        "src/test/resources/readme",
+                        "transaction." + toolchain.extension() + ".txt");
+        return Files.readString(frame).replace("EXAMPLE", example);
     }
 }
