@@ -54,6 +54,26 @@ interface Client extends AutoCloseable {
         void close();
     }
 
+    /** Producer whose records are committed in transactions. Each begins after the last commit. */
+    interface TransactionalWriter extends AutoCloseable {
+        void send(int partition, byte[] value);
+
+        /** Commits, and waits for the outcome. */
+        void commit();
+
+        /** Commits, and waits only as long as the product requires before the next record. */
+        void commitAndContinue();
+
+        @Override
+        void close();
+    }
+
+    /** Member whose transactions also commit what it has polled. */
+    interface Transformer extends TransactionalWriter {
+        /** Returns whether it got an input record. It never gets several. */
+        boolean poll();
+    }
+
     /** Creates a topic with the given replicas for each partition, the leader first. */
     void createTopic(String topic, List<List<Integer>> replicas, boolean fsync) throws Exception;
 
@@ -61,7 +81,11 @@ interface Client extends AutoCloseable {
 
     Writer writer(String topic, Load load);
 
-    /** Returns a reader of partition 0, from its start. */
+    TransactionalWriter transactionalWriter(String group, String topic, Load load);
+
+    Transformer transformer(String group, String input, String output, Load load);
+
+    /** Returns a reader of the committed records of partition 0, from its start. */
     Reader reader(String topic);
 
     /** Returns the only member of a new group. It commits automatically, as it does by default. */

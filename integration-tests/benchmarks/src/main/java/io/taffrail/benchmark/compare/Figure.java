@@ -5,6 +5,8 @@ package io.taffrail.benchmark.compare;
 enum Figure {
     MB_PER_S("MB/s"),
     RECORDS_PER_S("records/s"),
+    SHARE("share of the rate without transactions"),
+    WAITING_SHARE("the same if the producer waits for each commit"),
     COMMITS_PER_S("commits/s"),
     BROKER_CPU("brokers, CPU-s/GB"),
     CLIENT_CPU("client, CPU-s/GB"),

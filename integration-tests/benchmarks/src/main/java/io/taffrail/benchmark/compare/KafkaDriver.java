@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import org.apache.kafka.clients.admin.Admin;
@@ -27,11 +28,24 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 /** Client of Kafka. */
 final class KafkaDriver implements Client {
     static final Map<String, Object> CONSUMER =
-            Map.of("max.poll.records", POLL_RECORDS, "auto.offset.reset", "earliest");
+            Map.of(
+                    "max.poll.records",
+                    POLL_RECORDS,
+                    "auto.offset.reset",
+                    "earliest",
+                    "isolation.level",
+                    "read_committed");
 
     /** Lets the system size the sockets' buffers, as it does for Taffrail. */
     static final Map<String, Object> SOCKETS =
             Map.of("send.buffer.bytes", -1, "receive.buffer.bytes", -1);
+
+    /**
+     * Has Taffrail's default timeout. A transaction must often wait for the markers of the one
+     * before, so retries come at once.
+     */
+    static final Map<String, Object> TRANSACTIONS =
+            Map.of("transaction.timeout.ms", 10_000, "retry.backoff.ms", 1);
 
     private final String bootstrap;
     private final Admin admin;
@@ -63,19 +77,7 @@ final class KafkaDriver implements Client {
 
     @Override
     public Writer writer(String topic, Load load) {
-        Map<String, Object> own =
-                Map.of(
-                        "batch.size",
-                        load.batchBytes(),
-                        "linger.ms",
-                        load.lingerMs(),
-                        "compression.type",
-                        load.zstd() ? "zstd" : "none",
-                        "buffer.memory",
-                        bufferBytes(load));
-        KafkaProducer<byte[], byte[]> producer =
-                new KafkaProducer<>(
-                        settings(own), new ByteArraySerializer(), new ByteArraySerializer());
+        KafkaProducer<byte[], byte[]> producer = producer(load, Map.of());
         return new Writer() {
             @Override
             public void send(int partition, byte[] value, Consumer<Throwable> done) {
@@ -104,6 +106,103 @@ final class KafkaDriver implements Client {
                 producer.close();
             }
         };
+    }
+
+    private KafkaProducer<byte[], byte[]> producer(Load load, Map<String, Object> more) {
+        Map<String, Object> all = settings(more);
+        all.put("batch.size", load.batchBytes());
+        all.put("linger.ms", load.lingerMs());
+        all.put("compression.type", load.zstd() ? "zstd" : "none");
+        all.put("buffer.memory", bufferBytes(load));
+        return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
+    }
+
+    @Override
+    public TransactionalWriter transactionalWriter(String group, String topic, Load load) {
+        return new Transacting(begun(load), topic);
+    }
+
+    @Override
+    public Transformer transformer(String group, String input, String output, Load load) {
+        Map<String, Object> settings = settings(CONSUMER);
+        settings.putAll(
+                Map.of("group.id", group, "enable.auto.commit", false, "max.poll.records", 1));
+        KafkaConsumer<byte[], byte[]> consumer = new Polling(settings).consumer;
+        consumer.subscribe(List.of(input));
+        return new Transforming(consumer, begun(load), output);
+    }
+
+    /** Returns a producer whose first transaction has begun. */
+    private KafkaProducer<byte[], byte[]> begun(Load load) {
+        Map<String, Object> own = new HashMap<>(TRANSACTIONS);
+        own.put("transactional.id", UUID.randomUUID().toString());
+        KafkaProducer<byte[], byte[]> producer = producer(load, own);
+        producer.initTransactions();
+        producer.beginTransaction();
+        return producer;
+    }
+
+    private static class Transacting implements TransactionalWriter {
+        final KafkaProducer<byte[], byte[]> producer;
+        private final String topic;
+
+        Transacting(KafkaProducer<byte[], byte[]> producer, String topic) {
+            this.producer = producer;
+            this.topic = topic;
+        }
+
+        @Override
+        public void send(int partition, byte[] value) {
+            var unused = producer.send(new ProducerRecord<>(topic, partition, null, value));
+        }
+
+        @Override
+        public void commit() {
+            producer.commitTransaction();
+            producer.beginTransaction();
+        }
+
+        @Override
+        public void commitAndContinue() {
+            commit();
+        }
+
+        @Override
+        public void close() {
+            producer.close();
+        }
+    }
+
+    private static final class Transforming extends Transacting implements Transformer {
+        private final KafkaConsumer<byte[], byte[]> consumer;
+        private Map<TopicPartition, OffsetAndMetadata> polled = Map.of();
+
+        Transforming(
+                KafkaConsumer<byte[], byte[]> consumer,
+                KafkaProducer<byte[], byte[]> producer,
+                String output) {
+            super(producer, output);
+            this.consumer = consumer;
+        }
+
+        @Override
+        public boolean poll() {
+            ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL);
+            polled = records.nextOffsets();
+            return !records.isEmpty();
+        }
+
+        @Override
+        public void commit() {
+            producer.sendOffsetsToTransaction(polled, consumer.groupMetadata());
+            super.commit();
+        }
+
+        @Override
+        public void close() {
+            super.close();
+            consumer.close(CloseOptions.timeout(POLL));
+        }
     }
 
     /**

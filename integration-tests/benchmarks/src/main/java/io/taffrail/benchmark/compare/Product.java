@@ -96,13 +96,14 @@ enum Product {
 
         @Override
         String settings() {
-            return "Kafka (%s): %s; %s; clients %s; consumers %s; producers have room for four batches of each partition"
+            return "Kafka (%s): %s; %s; clients %s; consumers %s; transactions %s; producers have room for four batches of each partition"
                     .formatted(
                             Path.of(System.getProperty(KAFKA_JARS)).getFileName(),
                             String.join(" ", KAFKA_JVM),
                             String.join(", ", KAFKA_SETTINGS),
                             new TreeMap<>(KafkaDriver.SOCKETS),
-                            new TreeMap<>(KafkaDriver.CONSUMER));
+                            new TreeMap<>(KafkaDriver.CONSUMER),
+                            new TreeMap<>(KafkaDriver.TRANSACTIONS));
         }
     };
 
@@ -129,7 +130,8 @@ enum Product {
 
     /**
      * The delays are short so that deleted topics do not fill the disk. The system sizes the
-     * buffers of sockets, as it does for Taffrail.
+     * buffers of sockets, as it does for Taffrail. A transaction that waits for the one before
+     * would lose 20 ms to the default backoff.
      */
     private static final List<String> KAFKA_SETTINGS =
             List.of(
@@ -139,7 +141,8 @@ enum Product {
                     "log.initial.task.delay.ms=100",
                     "socket.send.buffer.bytes=-1",
                     "socket.receive.buffer.bytes=-1",
-                    "replica.socket.receive.buffer.bytes=-1");
+                    "replica.socket.receive.buffer.bytes=-1",
+                    "add.partitions.to.txn.retry.backoff.ms=1");
 
     final String title;
 

@@ -54,7 +54,7 @@ final class Rounds {
         return medians(rounds.subList(Math.max(0, rounds.size() - MEASURED), rounds.size()));
     }
 
-    private static Map<Figure, Double> medians(List<Map<Figure, Double>> rounds) {
+    static Map<Figure, Double> medians(List<Map<Figure, Double>> rounds) {
         Map<Figure, Double> medians = new EnumMap<>(Figure.class);
         for (Figure figure : rounds.get(0).keySet()) {
             medians.put(

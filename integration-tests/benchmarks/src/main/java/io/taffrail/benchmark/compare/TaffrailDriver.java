@@ -16,6 +16,8 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TransactionSettings;
+import io.taffrail.client.TransactionalProducer;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.Partitioner;
@@ -66,13 +68,7 @@ final class TaffrailDriver implements Client {
 
     @Override
     public Writer writer(String topic, Load load) {
-        Producer producer =
-                client.newProducer(
-                        ProducerSettings.defaults()
-                                .withBatchBytes(load.batchBytes())
-                                .withLinger(Duration.ofMillis(load.lingerMs()))
-                                .withCompression(
-                                        load.zstd() ? Compression.ZSTD : Compression.NONE));
+        Producer producer = client.newProducer(sending(load));
         return new Writer() {
             @Override
             public void send(int partition, byte[] value, Consumer<Throwable> done) {
@@ -101,6 +97,86 @@ final class TaffrailDriver implements Client {
                 producer.close();
             }
         };
+    }
+
+    private static ProducerSettings sending(Load load) {
+        return ProducerSettings.defaults()
+                .withBatchBytes(load.batchBytes())
+                .withLinger(Duration.ofMillis(load.lingerMs()))
+                .withCompression(load.zstd() ? Compression.ZSTD : Compression.NONE);
+    }
+
+    @Override
+    public TransactionalWriter transactionalWriter(String group, String topic, Load load) {
+        return new Transacting(
+                client.newTransactionalProducer(
+                        group, TransactionSettings.defaults().withSending(sending(load))),
+                topic);
+    }
+
+    @Override
+    public Transformer transformer(String group, String input, String output, Load load) {
+        GroupConsumerSettings settings = GroupConsumerSettings.defaults().withAutoCommit(false);
+        GroupConsumer consumer =
+                client.newGroupConsumer(
+                        group,
+                        List.of(input),
+                        settings.withReading(settings.reading().withMaxPollRecords(1)));
+        return new Transforming(
+                consumer,
+                client.newTransactionalProducer(
+                        consumer, TransactionSettings.defaults().withSending(sending(load))),
+                output);
+    }
+
+    private static class Transacting implements TransactionalWriter {
+        private final TransactionalProducer producer;
+        private final String topic;
+
+        Transacting(TransactionalProducer producer, String topic) {
+            this.producer = producer;
+            this.topic = topic;
+        }
+
+        @Override
+        public void send(int partition, byte[] value) {
+            producer.send(ProducerRecord.of(topic, value).withPartition(partition));
+        }
+
+        @Override
+        public void commit() {
+            producer.commit();
+        }
+
+        @Override
+        public void commitAndContinue() {
+            var unused = producer.commitAsync(); // a failure also fails the last commit
+        }
+
+        @Override
+        public void close() {
+            producer.close();
+        }
+    }
+
+    private static final class Transforming extends Transacting implements Transformer {
+        private final GroupConsumer consumer;
+
+        Transforming(GroupConsumer consumer, TransactionalProducer producer, String output) {
+            super(producer, output);
+            this.consumer = consumer;
+        }
+
+        @Override
+        public boolean poll() {
+            return !consumer.poll(POLL).isEmpty();
+        }
+
+        @Override
+        public void close() {
+            super.close();
+            consumer.close();
+        }
     }
 
     @Override

@@ -47,7 +47,10 @@ enum Workload {
     GROUP_START(Suite.GROUPS, "first record of a new group"),
     MEMBER_JOINS(Suite.GROUPS, "a new member reads its half of 100 partitions"),
     MEMBER_KILLED(Suite.GROUPS, "member killed: another reads its partition"),
-    COORDINATOR_KILLED(Suite.GROUPS, "coordinator killed: longest pause in commits");
+    COORDINATOR_KILLED(Suite.GROUPS, "coordinator killed: longest pause in commits"),
+    SMALL_TRANSACTIONS(Suite.TRANSACTIONS, "RF 3, transactions of 3 partitions and a position"),
+    LARGE_TRANSACTIONS(Suite.TRANSACTIONS, "RF 3, a commit every 100 ms"),
+    WRITER_KILLED(Suite.TRANSACTIONS, "RF 3, writer killed: readers wait");
 
     /** Workloads that share one cluster and one client process. */
     enum Suite {
@@ -59,7 +62,8 @@ enum Workload {
         SLOW_THREE(3, true),
         SUSTAINED(1),
         REST(1),
-        GROUPS(3);
+        GROUPS(3),
+        TRANSACTIONS(3);
 
         final int nodes;
 
@@ -128,6 +132,9 @@ enum Workload {
             case MEMBER_JOINS -> new Groups(bench).memberJoins();
             case MEMBER_KILLED -> new Groups(bench).memberKilled();
             case COORDINATOR_KILLED -> new Groups(bench).coordinatorKilled();
+            case SMALL_TRANSACTIONS -> new Transactions(bench).small();
+            case LARGE_TRANSACTIONS -> new Transactions(bench).large();
+            case WRITER_KILLED -> new Transactions(bench).writerKilled();
         };
     }
 
