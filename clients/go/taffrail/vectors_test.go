@@ -63,6 +63,7 @@ type batchVector struct {
 	Name    string
 	Entry   hexBytes `json:"entry_hex"`
 	Plain   hexBytes `json:"records_plain_hex"`
+	AsEmpty hexBytes `json:"without_null_value_hex"`
 	Records []struct {
 		Key, Value  hexBytes
 		OffsetDelta *int64 `json:"offset_delta"`
@@ -88,6 +89,9 @@ func TestBatchesAreDecodedAndEncodedAgain(t *testing.T) {
 				t.Errorf("%s: record %d is %s", vector.Name, i, got)
 			}
 			encoded = records[i].appendTo(encoded, records[i].Timestamp.UnixMilli()-batch.BaseTimestampMs)
+		}
+		if vector.AsEmpty != nil {
+			vector.Plain = vector.AsEmpty
 		}
 		if !strings.HasPrefix(vector.Name, "compacted") && !bytes.Equal(encoded, vector.Plain) {
 			t.Errorf("%s: encoded as %x", vector.Name, encoded)

@@ -19,7 +19,8 @@ test("hashes", () => {
 });
 
 test("batches are decoded and encoded again", () => {
-  for (const { name, header, records, entry_hex, records_plain_hex } of vectors("batches.json").batches) {
+  for (const vector of vectors("batches.json").batches) {
+    const { name, header, records, entry_hex } = vector;
     const decoded = decode("t", 0, fromBinary(FetchResponseSchema, unhex(entry_hex)).batches);
     let delta = -1;
     assert.deepEqual(
@@ -28,8 +29,8 @@ test("batches are decoded and encoded again", () => {
     );
     const writer = new RecordsWriter();
     decoded.forEach((record) => writer.add(prepare(record), record.timestampMs - header.base_timestamp_ms));
-    if (!name.startsWith("compacted"))
-      assert.deepEqual(writer.finish(false).records, unhex(records_plain_hex));
+    const expected = unhex(vector.without_null_value_hex ?? vector.records_plain_hex);
+    if (!name.startsWith("compacted")) assert.deepEqual(writer.finish(false).records, expected);
   }
 });
 

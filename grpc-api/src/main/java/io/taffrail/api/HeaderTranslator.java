@@ -11,17 +11,31 @@ import java.util.List;
 public final class HeaderTranslator {
     private HeaderTranslator() {}
 
-    /** Reads headers without copying their values. */
+    /**
+     * Reads headers without copying their values.
+     *
+     * @throws IllegalArgumentException if a header has both {@code null_value} and a value
+     */
     public static List<RecordHeader> toModel(List<Header> headers) {
         if (headers.isEmpty()) {
             return List.of();
         }
         List<RecordHeader> translated = new ArrayList<>(headers.size());
         for (Header header : headers) {
-            translated.add(
-                    new RecordHeader(header.getKey(), header.getValue().asReadOnlyByteBuffer()));
+            translated.add(toModel(header));
         }
         return translated;
+    }
+
+    private static RecordHeader toModel(Header header) {
+        if (!header.getNullValue()) {
+            return new RecordHeader(header.getKey(), header.getValue().asReadOnlyByteBuffer());
+        }
+        if (!header.getValue().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "a header has null_value, but its value is not empty");
+        }
+        return RecordHeader.withoutValue(header.getKey());
     }
 
     /** Returns headers with copied values. */
@@ -35,6 +49,7 @@ public final class HeaderTranslator {
                     Header.newBuilder()
                             .setKey(header.key())
                             .setValue(ByteString.copyFrom(header.value()))
+                            .setNullValue(!header.hasValue())
                             .build());
         }
         return translated;

@@ -12,7 +12,10 @@ import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.Records;
 import io.taffrail.model.LogError;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.TopicId;
 import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.EntryRewriter;
+import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
@@ -153,5 +156,49 @@ class NewRecordTranslatorTest {
                 .setKey(key)
                 .setValue(ByteString.copyFromUtf8(value))
                 .build();
+    }
+
+    @Test
+    void aHeaderWithoutAValueSurvivesStorageAndCompaction() throws RefusedException {
+        NewRecord record =
+                NewRecord.newBuilder()
+                        .addHeaders(header("none", "").toBuilder().setNullValue(true))
+                        .addHeaders(header("empty", ""))
+                        .build();
+        RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+        NewRecordTranslator.appendTo(batch, record, NOW_MS);
+        NewRecordTranslator.appendTo(batch, record, NOW_MS);
+        ProducedBatch built = batch.build();
+        ByteBuffer entry = ByteBuffer.allocate(built.entryBytes());
+        built.writeHeader(entry);
+        entry.put(built.records()).flip();
+
+        ByteBuffer compacted =
+                new EntryRewriter(TopicId.random(), 0, 1 << 20)
+                        .rewrite(entry, 0, (cursor, offset) -> offset == 1, false)
+                        .orElseThrow();
+
+        RecordCursor kept =
+                new RecordCursor(compacted.position(RecordBatchLayout.RECORDS_POSITION));
+        assertThat(kept.next()).isTrue();
+        assertThat(ConsumedRecordTranslator.toProto(compacted, 0, kept).getHeadersList())
+                .isEqualTo(record.getHeadersList());
+    }
+
+    @Test
+    void refusesAHeaderWithNullValueAndAValue() {
+        RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+        NewRecord both =
+                NewRecord.newBuilder()
+                        .addHeaders(header("a", "1").toBuilder().setNullValue(true))
+                        .build();
+
+        RefusedException refused =
+                catchThrowableOfType(
+                        RefusedException.class,
+                        () -> NewRecordTranslator.appendTo(batch, both, NOW_MS));
+
+        assertThat(refused.failure().error()).isEqualTo(LogError.INVALID_BATCH);
+        assertThat(batch.recordCount()).isZero();
     }
 }

@@ -124,9 +124,7 @@ final class PayloadWriter {
         if (header.key().hasRemaining()) {
             writeField(RecordFields.HEADER_KEY_TAG, header.key());
         }
-        if (header.value().hasRemaining()) {
-            writeField(RecordFields.HEADER_VALUE_TAG, header.value());
-        }
+        writeField(RecordFields.HEADER_VALUE_TAG, header.value());
     }
 
     private void writeField(byte tag, ByteBuffer field) {
@@ -178,7 +176,14 @@ final class PayloadWriter {
         return (Long.SIZE + 6 - Long.numberOfLeadingZeros(value | 1)) / 7;
     }
 
-    /** Header with its key in UTF-8, and its encoded size without tag and length. */
+    /**
+     * Header with its key in UTF-8, and its encoded size without tag and length.
+     *
+     * @param value content of the field {@code value}, or null to leave the field out. An empty
+     *     value is left out, as in every protobuf library. An empty field means that the header has
+     *     no value. A further field cannot say that, because released readers refuse unknown
+     *     fields.
+     */
     private record EncodedHeader(ByteBuffer key, ByteBuffer value, long bytes) {
         static List<EncodedHeader> encode(List<RecordHeader> headers) {
             return headers.isEmpty()
@@ -189,9 +194,10 @@ final class PayloadWriter {
         private static EncodedHeader encode(RecordHeader header) {
             ByteBuffer key = utf8(header.key());
             ByteBuffer value = header.value();
-            long bytes =
-                    (key.hasRemaining() ? fieldBytes(key) : 0)
-                            + (value.hasRemaining() ? fieldBytes(value) : 0);
+            if (!value.hasRemaining() && header.hasValue()) {
+                value = null;
+            }
+            long bytes = (key.hasRemaining() ? fieldBytes(key) : 0) + fieldBytes(value);
             return new EncodedHeader(key, value, bytes);
         }
 

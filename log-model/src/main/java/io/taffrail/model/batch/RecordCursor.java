@@ -487,7 +487,10 @@ public final class RecordCursor {
         }
         if (tagAt(buffer, at, end) == RecordFields.HEADER_VALUE_TAG) {
             int length = length(at + 1, end);
-            return new RecordHeader(key, buffer.slice(varintEnd, length));
+            // see PayloadWriter.EncodedHeader
+            return length == 0
+                    ? RecordHeader.withoutValue(key)
+                    : new RecordHeader(key, buffer.slice(varintEnd, length));
         }
         return new RecordHeader(key, buffer.slice(end, 0));
     }

@@ -86,6 +86,19 @@ class RecordCursorTest {
         assertThat(cursor.timestampDeltaMs()).isEqualTo(1);
     }
 
+    @Test
+    void distinguishesAHeaderWithoutAValueFromAnEmptyOne() {
+        RecordCursor without = new RecordCursor(hex("0a04" + "1a021200"));
+        RecordCursor empty = new RecordCursor(hex("0a02" + "1a00"));
+        assertThat(without.next()).isTrue();
+        assertThat(empty.next()).isTrue();
+
+        assertThat(without.headers().get(0).hasValue()).isFalse();
+        assertThat(without.headers().get(0).value()).isEqualTo(ByteBuffer.allocate(0));
+        assertThat(empty.headers().get(0).hasValue()).isTrue();
+        assertThat(without.hasSameHeaders(empty)).isFalse();
+    }
+
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "no such tag, 00, INVALID_BATCH",

@@ -91,7 +91,11 @@ final class Vectors {
     private static List<RecordHeader> headers(JsonNode json) {
         List<RecordHeader> headers = new ArrayList<>();
         for (JsonNode header : json) {
-            headers.add(new RecordHeader(header.get("key").asText(), hex(header.get("value"))));
+            String key = header.get("key").asText();
+            headers.add(
+                    header.has("null_value")
+                            ? RecordHeader.withoutValue(key)
+                            : new RecordHeader(key, hex(header.get("value"))));
         }
         return headers;
     }
