@@ -4,6 +4,7 @@ package io.taffrail.broker.fetch;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 
@@ -25,7 +26,8 @@ final class Announcement {
                         .setMaxBatchBytes(leader.config().maxMessageBytes())
                         .setIdleIntervalMs((int) services.limits().idleInterval().toMillis())
                         .setNext(Places.before(leader, nextOffset))
-                        .setFeatureLevel(image.featureLevel());
+                        .setFeatureLevel(image.featureLevel())
+                        .setUsesAppendTime(leader.config().timestampType() == TimestampType.APPEND);
         image.broker(environment.brokerId())
                 .flatMap(BrokerEntry::apiAddress)
                 .ifPresent(address -> opened.setLeaderAddress(address.toString()));

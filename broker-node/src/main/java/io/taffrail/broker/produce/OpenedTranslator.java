@@ -4,6 +4,7 @@ package io.taffrail.broker.produce;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
@@ -42,6 +43,7 @@ final class OpenedTranslator {
                 .setMaxInFlight(limits.maxInFlight())
                 .setIdleIntervalMs((int) limits.idleInterval().toMillis())
                 .setFeatureLevel(image.featureLevel())
+                .setUsesAppendTime(leader.config().timestampType() == TimestampType.APPEND)
                 .setProducerId(producerId)
                 .build();
     }

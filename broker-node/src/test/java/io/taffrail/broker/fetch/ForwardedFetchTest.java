@@ -23,6 +23,8 @@ import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.broker.testing.FakePartitionLeader;
+import io.taffrail.logstore.LogConfig;
+import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -70,7 +72,11 @@ class ForwardedFetchTest {
     }
 
     private FakePartitionLeader leadThere(String topic) {
-        FakePartitionLeader leader = there.lead(topic);
+        return leadThere(topic, LogConfig.DEFAULT);
+    }
+
+    private FakePartitionLeader leadThere(String topic, LogConfig config) {
+        FakePartitionLeader leader = there.lead(topic, config);
         forwarder.partitions().put(topic, 0, there.asSeenElsewhere(leader));
         forwarder.cluster().apply(TestImages.topic(topic, leader.partition().topicId(), 1, 3));
         return leader;
@@ -96,6 +102,17 @@ class ForwardedFetchTest {
 
         write(leader, "three");
         assertThat(reader.batches(1).get(0).getNext().getOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void openedSaysWhetherTheTopicUsesTheAppendTime() {
+        leadThere("a");
+        leadThere("b", LogConfig.DEFAULT.withTimestampType(TimestampType.APPEND));
+
+        assertThat(forwarder.read(openAt("a", 0)).opened().getOpened().getUsesAppendTime())
+                .isFalse();
+        assertThat(forwarder.read(openAt("b", 0)).opened().getOpened().getUsesAppendTime())
+                .isTrue();
     }
 
     @Test

@@ -18,6 +18,7 @@ import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.logstore.LogConfig;
+import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -75,6 +76,17 @@ class ForwardedProduceTest {
         assertThat(leader.logEndOffset()).isEqualTo(3);
         client.halfClose();
         assertThat(client.ended().isOk()).isTrue();
+    }
+
+    @Test
+    void openedSaysWhetherTheTopicUsesTheAppendTime() {
+        leadThere(0);
+        FakePartitionLeader leader =
+                there.lead(1, LogConfig.DEFAULT.withTimestampType(TimestampType.APPEND));
+        forwarder.partitions.put("orders", 1, there.asSeenElsewhere(leader));
+
+        assertThat(forwarder.produce().open(0, 0).opened(0).getUsesAppendTime()).isFalse();
+        assertThat(forwarder.produce().open(0, 1).opened(0).getUsesAppendTime()).isTrue();
     }
 
     @Test
