@@ -231,6 +231,16 @@ final class LogReader {
                 : log.logStartOffset();
     }
 
+    Optional<TimedOffset> offsetOfHighestTime(Visibility visible) throws IOException {
+        while (true) {
+            Search search = searchHighestTime(visible);
+            if (search.complete) {
+                return search.found;
+            }
+            log.awaitChange();
+        }
+    }
+
     Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible) throws IOException {
         while (true) {
             Search search = searchByTime(timestampMs, visible);
@@ -246,6 +256,32 @@ final class LogReader {
      * read.
      */
     private record Search(boolean complete, Optional<TimedOffset> found) {}
+
+    /** Searches the newest segments first, so that their times rule out most of the older ones. */
+    private Search searchHighestTime(Visibility visible) throws IOException {
+        long startOffset = log.logStartOffset();
+        HighestTime highest = new HighestTime(log, context.timestampType(), startOffset, visible);
+        List<Segment> segments = log.segments();
+        Optional<TimedOffset> found = Optional.empty();
+        for (int i = indexOf(segments, visible.endOffset() - 1); i >= 0; i--) {
+            Segment segment = segments.get(i);
+            if (!segment.acquire()) {
+                return new Search(false, Optional.empty());
+            }
+            try {
+                OptionalLong timeMs =
+                        highest.find(
+                                segment,
+                                found.map(TimedOffset::timestampMs).orElse(Long.MIN_VALUE));
+                if (timeMs.isPresent()) {
+                    found = offsetOfTime(segment, timeMs.getAsLong(), visible);
+                }
+            } finally {
+                segment.release();
+            }
+        }
+        return new Search(log.logStartOffset() == startOffset, found);
+    }
 
     private Search searchByTime(long timestampMs, Visibility visible) throws IOException {
         for (Segment segment : log.segments()) {

@@ -698,6 +698,14 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /**
+     * Returns the first visible record with the highest timestamp, or empty if no record is
+     * visible.
+     */
+    public Optional<TimedOffset> offsetOfHighestTime(Visibility visible) throws IOException {
+        return reader.offsetOfHighestTime(visible);
+    }
+
+    /**
      * Verifies about {@code maxBytes} of durable entries, beginning at {@code fromOffset}. Returns
      * the offset for the next call, which is the log start after the last entry. Reports damage,
      * which is then no longer served. Data in the page cache is checked there and not on the disk.

@@ -176,6 +176,7 @@ class TransactionLogTest {
 
         assertThat(visible(log)).isEmpty();
         assertThat(log.offsetOfTime(0, log.visibility(log.logEndOffset()))).isEmpty();
+        assertThat(log.offsetOfHighestTime(log.visibility(log.logEndOffset()))).isEmpty();
     }
 
     @Test

@@ -61,7 +61,7 @@ record FetchTerms(
                         open.getTopicId(),
                         open.hasLeaderEpoch(),
                         open.getLeaderEpoch(),
-                        start),
+                        start.knownEpoch()),
                 start,
                 open.getDelivery() == Delivery.DELIVERY_RECORDS,
                 Math.min(maxResponseBytes, limits.maxResponseBytes()),

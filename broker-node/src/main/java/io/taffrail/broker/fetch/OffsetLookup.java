@@ -3,6 +3,7 @@ package io.taffrail.broker.fetch;
 
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.replication.PartitionLeader;
@@ -10,6 +11,7 @@ import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.RefusedException;
 import java.io.IOException;
 import java.util.Optional;
@@ -20,29 +22,39 @@ import java.util.OptionalInt;
  *
  * @param asked query as the client sent it
  */
-record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
+record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
     static OffsetLookup of(OffsetQuery asked) throws RefusedException {
-        StartPoint point =
-                switch (asked.getAtCase()) {
-                    case ANCHOR -> StartPoint.of("anchor", asked.getAnchor());
-                    case TIMESTAMP_MS -> new StartPoint.AtTime(asked.getTimestampMs());
-                    case OFFSET ->
-                            new StartPoint.AtOffset(
-                                    RequestFields.requireNotNegative("offset", asked.getOffset()),
-                                    OptionalInt.empty());
-                    case AT_NOT_SET ->
-                            throw RefusedException.invalidArgument(
-                                    "at", "must be an anchor, a timestamp or an offset");
-                };
-        PartitionQuery query =
+        check(asked);
+        return new OffsetLookup(
+                asked,
                 Queries.of(
                         asked.getTopic(),
                         asked.getPartition(),
                         asked.getTopicId(),
                         asked.hasLeaderEpoch(),
                         asked.getLeaderEpoch(),
-                        point);
-        return new OffsetLookup(asked, query, point);
+                        asked.hasEndOfEpoch()
+                                ? OptionalInt.of(asked.getEndOfEpoch())
+                                : OptionalInt.empty()));
+    }
+
+    private static void check(OffsetQuery asked) throws RefusedException {
+        switch (asked.getAtCase()) {
+            case ANCHOR -> StartPoint.of("anchor", asked.getAnchor());
+            case TIMESTAMP_MS -> {}
+            case OFFSET -> RequestFields.requireNotNegative("offset", asked.getOffset());
+            case END_OF_EPOCH ->
+                    RequestFields.requireNotNegative("end_of_epoch", asked.getEndOfEpoch());
+            case HIGHEST_TIMESTAMP -> {
+                if (!asked.getHighestTimestamp()) {
+                    throw RefusedException.invalidArgument("highest_timestamp", "must be true");
+                }
+            }
+            case AT_NOT_SET ->
+                    throw RefusedException.invalidArgument(
+                            "at",
+                            "must be an anchor, a timestamp, an offset, an epoch or highest_timestamp");
+        }
     }
 
     /** Returns the result of a query that failed. */
@@ -51,7 +63,7 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
     }
 
     boolean readsDisk() {
-        return point instanceof StartPoint.AtTime || point instanceof StartPoint.AtOffset;
+        return asked.hasTimestampMs() || asked.hasOffset() || asked.hasHighestTimestamp();
     }
 
     /** Returns the answer of this broker if it leads the partition. May wait for the disk. */
@@ -69,7 +81,15 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
         if (leader.ended().isPresent()) {
             return leader.ended();
         }
-        Start found = Start.find(log, point);
+        if (asked.hasEndOfEpoch()) {
+            return findEndOfEpoch(leader, result);
+        }
+        Start found =
+                Start.find(
+                        log,
+                        asked.getAnchor() == Anchor.ANCHOR_EARLIEST
+                                ? StartPoint.earliest()
+                                : StartPoint.latest());
         if (found instanceof Start.At at) {
             result.setPosition(Places.before(leader, at.offset()));
             return Optional.empty();
@@ -78,6 +98,20 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
                 found instanceof Start.Refused refused
                         ? refused.failure()
                         : Failures.highWatermarkUnknown(leader));
+    }
+
+    private Optional<LogFailure> findEndOfEpoch(
+            PartitionLeader leader, OffsetResult.Builder result) {
+        int epoch = asked.getEndOfEpoch();
+        if (leader.mayLackEntriesOf(epoch)) {
+            // an end that is too low would make the client read committed records again (I6)
+            return Optional.of(Failures.highWatermarkUnknown(leader));
+        }
+        OffsetAndEpoch end =
+                leader.endOfEpoch(epoch)
+                        .orElseGet(() -> new OffsetAndEpoch(leader.logStartOffset(), epoch));
+        result.getPositionBuilder().setOffset(end.offset()).setLeaderEpoch(end.leaderEpoch());
+        return Optional.empty();
     }
 
     private Optional<LogFailure> findRecord(ReadableLog log, OffsetResult.Builder result) {
@@ -90,11 +124,7 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
             return Optional.of(Failures.highWatermarkUnknown(leader));
         }
         try {
-            Optional<TimedOffset> found =
-                    point instanceof StartPoint.AtTime time
-                            ? leader.offsetOfTime(time.timestampMs(), visible.get())
-                            : RecordTime.from(
-                                    leader, visible.get(), ((StartPoint.AtOffset) point).offset());
+            Optional<TimedOffset> found = search(leader, visible.get());
             if (found.isPresent()) {
                 result.setPosition(Places.before(leader, found.get().offset()))
                         .setTimestampMs(found.get().timestampMs());
@@ -106,6 +136,16 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query, StartPoint point) {
                             .orElseGet(
                                     () -> Failures.unreadable(leader, leader.logStartOffset(), e)));
         }
+    }
+
+    private Optional<TimedOffset> search(PartitionLeader leader, Visibility visible)
+            throws IOException {
+        if (asked.hasHighestTimestamp()) {
+            return leader.offsetOfHighestTime(visible);
+        }
+        return asked.hasTimestampMs()
+                ? leader.offsetOfTime(asked.getTimestampMs(), visible)
+                : RecordTime.from(leader, visible, asked.getOffset());
     }
 
     private static OffsetResult.Builder named(OffsetQuery asked) {

@@ -14,8 +14,8 @@ final class Queries {
     /**
      * Returns the query for a request's partition.
      *
-     * @param start start of the read. If its leader epoch is newer than {@code leaderEpoch}, the
-     *     newer one counts (P14)
+     * @param knownEpoch leader epoch that the client has read from. If it is newer than {@code
+     *     leaderEpoch}, the newer one counts (P14)
      */
     static PartitionQuery of(
             String topic,
@@ -23,14 +23,13 @@ final class Queries {
             String topicId,
             boolean hasLeaderEpoch,
             int leaderEpoch,
-            StartPoint start)
+            OptionalInt knownEpoch)
             throws RefusedException {
         if (topic.isEmpty()) {
             throw RefusedException.invalidArgument("topic", "must not be empty");
         }
         OptionalInt named = hasLeaderEpoch ? OptionalInt.of(leaderEpoch) : OptionalInt.empty();
-        return new PartitionQuery(
-                topic, partition, topicId(topicId), newer(named, start.knownEpoch()));
+        return new PartitionQuery(topic, partition, topicId(topicId), newer(named, knownEpoch));
     }
 
     private static OptionalInt newer(OptionalInt one, OptionalInt other) {

@@ -45,7 +45,7 @@ record ReadBounds(
                         request.getTopicId(),
                         request.hasLeaderEpoch(),
                         request.getLeaderEpoch(),
-                        start),
+                        start.knownEpoch()),
                 start,
                 Math.min(maxRecords, MAX_RECORDS),
                 Math.min(maxBytes, MAX_BYTES),

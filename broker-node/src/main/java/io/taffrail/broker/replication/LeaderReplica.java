@@ -199,6 +199,11 @@ final class LeaderReplica implements PartitionLeader {
     }
 
     @Override
+    public Optional<TimedOffset> offsetOfHighestTime(Visibility visible) throws IOException {
+        return log.offsetOfHighestTime(visible);
+    }
+
+    @Override
     public CompletableFuture<DeleteOutcome> deleteRecords(OptionalLong beforeOffset) {
         deletions.incrementAndGet();
         wake();

@@ -137,6 +137,9 @@ public interface PartitionLeader {
      */
     Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible) throws IOException;
 
+    /** Returns the first visible record with the highest timestamp. Reads the disk. */
+    Optional<TimedOffset> offsetOfHighestTime(Visibility visible) throws IOException;
+
     /**
      * Moves the log start to {@code beforeOffset}, or to the stable offset if it is empty.
      * Completes with the log start once every replica that may be elected has it durably (P16).

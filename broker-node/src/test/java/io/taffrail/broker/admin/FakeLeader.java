@@ -167,6 +167,11 @@ final class FakeLeader implements PartitionLeader {
     }
 
     @Override
+    public Optional<TimedOffset> offsetOfHighestTime(Visibility visible) {
+        throw notHere();
+    }
+
+    @Override
     public Subscription subscribe(Runnable listener) {
         throw notHere();
     }

@@ -10,8 +10,12 @@ import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.api.v1.Position;
 import io.taffrail.broker.testing.FakePartitionLeader;
+import io.taffrail.logstore.AppendResult;
+import io.taffrail.logstore.LogConfig;
 import io.taffrail.model.LogError;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
@@ -77,6 +81,63 @@ class ListOffsetsTest {
         assertThat(error(results.get(0))).isEqualTo(LogError.LEADER_UNKNOWN);
         assertThat(error(results.get(1))).isEqualTo(LogError.LEADER_UNKNOWN);
         assertThat(results.get(2).getPosition().getOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void findsTheFirstCommittedRecordWithTheHighestTime() {
+        fixture.lead("empty");
+        Batches.append(leader, Batches.at(30, "as late"), Batches.at(25, "earlier"));
+        leader.holdCommits();
+        Batches.append(leader, Batches.at(99, "not committed"));
+
+        List<OffsetResult> results =
+                list(
+                        query("a").setHighestTimestamp(true),
+                        query("empty").setHighestTimestamp(true),
+                        query("a").setHighestTimestamp(false));
+
+        assertThat(results.get(0).getPosition().getOffset()).isEqualTo(2);
+        assertThat(results.get(0).getTimestampMs()).isEqualTo(30);
+        assertThat(results.get(1).hasPosition()).isFalse();
+        assertThat(results.get(1).hasError()).isFalse();
+        assertThat(results.get(2).getError().getCode())
+                .isEqualTo(Status.Code.INVALID_ARGUMENT.value());
+    }
+
+    @Test
+    void findsTheEndOfAnEpoch() throws IOException {
+        FakePartitionLeader later = fixture.open("b", LogConfig.DEFAULT, 6);
+        fixture.partitions().put(later);
+        assertThat(list(query("b").setEndOfEpoch(6)).get(0).getPosition())
+                .isEqualTo(position(0, 6));
+        for (int epoch : new int[] {2, 2, 4, 6}) {
+            assertThat(later.log().appendAsLeader(Batches.at(10, "x"), epoch))
+                    .isInstanceOf(AppendResult.Appended.class);
+        }
+
+        assertThat(
+                        list(
+                                query("b").setEndOfEpoch(1),
+                                query("b").setEndOfEpoch(2),
+                                query("b").setEndOfEpoch(5),
+                                query("b").setEndOfEpoch(6)))
+                .extracting(OffsetResult::getPosition)
+                .containsExactly(position(0, 1), position(2, 2), position(3, 4), position(4, 6));
+        assertThat(fixture.partitions().queries().get(0).leaderEpoch()).hasValue(6);
+        assertThat(list(query("b").setEndOfEpoch(-1)).get(0).getError().getCode())
+                .isEqualTo(Status.Code.INVALID_ARGUMENT.value());
+    }
+
+    @Test
+    void aLeaderThatMayBeAnOldCopyDoesNotKnowTheEndOfAnEpoch() {
+        leader.mayBeOldCopy(true);
+
+        assertThat(error(list(query("a").setEndOfEpoch(1)).get(0)))
+                .isEqualTo(LogError.LEADER_UNKNOWN);
+    }
+
+    private static Position position(long offset, int epoch) {
+        return Position.newBuilder().setOffset(offset).setLeaderEpoch(epoch).build();
     }
 
     @Test

@@ -380,6 +380,11 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     }
 
     @Override
+    public Optional<TimedOffset> offsetOfHighestTime(Visibility visible) throws IOException {
+        return log.offsetOfHighestTime(visible);
+    }
+
+    @Override
     public CompletableFuture<DeleteOutcome> deleteRecords(OptionalLong beforeOffset) {
         long before = Math.min(beforeOffset.orElse(Long.MAX_VALUE), log.highWatermark());
         try {
