@@ -43,7 +43,7 @@ final class TopicChangeChecks {
     static void check(CreateTopicRequest request) {
         TopicNames.requireName(request.getTopic());
         if (TopicEntry.isInternal(request.getTopic())) {
-            throw InvalidArgument.of("topic", "names that begin with __ are reserved");
+            throw InvalidArgument.of("topic", TopicEntry.RESERVED_NAMES);
         }
         InvalidArgument.unlessWithin(
                 0, request.getPartitionCount(), MAX_PARTITIONS, "partition_count");

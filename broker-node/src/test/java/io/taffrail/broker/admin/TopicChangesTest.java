@@ -57,6 +57,27 @@ class TopicChangesTest {
     }
 
     @Test
+    void aNameWithTwoUnderscoresIsAnOrdinaryTopic() throws Exception {
+        String name = "__debezium-heartbeat.shop";
+        TopicId id = SampleCluster.topicId(name);
+        api.controller.willChange(
+                new TopicChanged(SampleCluster.topic(name, 2, Map.of())),
+                new PartitionChanged(SampleCluster.partition(id, 0, 1, 2)));
+
+        TopicDescription topic =
+                admin.createTopic(
+                                CreateTopicRequest.newBuilder()
+                                        .setTopic(name)
+                                        .setValidateOnly(true)
+                                        .build())
+                        .getTopic();
+
+        assertThat(topic.getInternal()).isFalse();
+        assertThat(refusedCreate(reserved -> reserved.setTopic("__taffrail-own")))
+                .isEqualTo("topic");
+    }
+
+    @Test
     void returnsTheCreatedTopicBeforeAnImageHasIt() {
         TopicId id = SampleCluster.topicId("fresh");
         api.controller.willChange(

@@ -41,7 +41,7 @@ class TopicQueriesTest {
     @BeforeEach
     void start() throws Exception {
         MetadataImage image = SampleCluster.withBrokers(1, 2, 3);
-        for (String topic : List.of("b", "a", "__own", "bb", "b.c", "c")) {
+        for (String topic : List.of("b", "a", "__taffrail", "bb", "b.c", "c")) {
             image = SampleCluster.withTopic(image, topic, 3, 1, 2);
         }
         api = new ApiFixture(image);

@@ -46,7 +46,7 @@ final class WantedFile {
     private static Wanted.Topic topic(String name, Element topic) throws Mistake {
         topic.check(() -> NewTopic.named(name));
         if (TopicEntry.isInternal(name)) {
-            throw topic.mistake("names that begin with __ are reserved");
+            throw topic.mistake(TopicEntry.RESERVED_NAMES);
         }
         Fields fields = topic.fields("partitions", "replicationFactor", "config");
         Map<String, At<String>> config = new LinkedHashMap<>();

@@ -34,7 +34,7 @@ final class ListCommand implements Callable<Integer> {
 
     @Option(
             names = "--internal",
-            description = "List Taffrail's internal topics too. Their names begin with '__'.")
+            description = "List Taffrail's internal topics too, such as __groups.")
     private boolean internal;
 
     @Option(names = "--sizes", description = "Ask the leaders for sizes and counters too.")

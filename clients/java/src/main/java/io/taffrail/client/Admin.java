@@ -78,8 +78,8 @@ public interface Admin {
      * Lists topics, ordered by name.
      *
      * @param namePrefix prefix that the names must have; empty lists all topics
-     * @param includeInternal whether to list Taffrail's internal topics too, whose names begin with
-     *     {@code __}
+     * @param includeInternal whether to list Taffrail's internal topics too, such as {@code
+     *     __groups}
      */
     CompletableFuture<List<TopicSummary>> listTopics(String namePrefix, boolean includeInternal);
 

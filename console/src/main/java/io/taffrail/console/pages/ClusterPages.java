@@ -5,6 +5,7 @@ import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.console.live.Monitor;
 import io.taffrail.console.live.Placement;
+import io.taffrail.model.cluster.TopicEntry;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -30,7 +31,8 @@ final class ClusterPages {
                         .sorted(
                                 Comparator.comparing(
                                                 (Placement.Topic topic) -> !topic.needsAttention())
-                                        .thenComparing(topic -> topic.name().startsWith("__")))
+                                        .thenComparing(
+                                                topic -> TopicEntry.isInternal(topic.name())))
                         .toList();
         List<BrokerRow> brokers =
                 cluster.brokers().stream()

@@ -46,6 +46,12 @@ public final class FeatureLevel {
      */
     public static final int TRANSACTIONS = 3;
 
+    /**
+     * Level from which the names of ordinary topics may begin with {@code __}. Older builds treat
+     * them as internal.
+     */
+    public static final int UNDERSCORE_NAMES = 3;
+
     /** Highest level that this software supports. */
     public static final int MAX = 3;
 

@@ -23,6 +23,12 @@ public record TopicEntry(
     /** Internal topic with the state of all consumer groups. Only brokers create it. */
     public static final String GROUPS = "__groups";
 
+    /** Rule of {@link #isInternal}, for error messages. */
+    public static final String RESERVED_NAMES =
+            "__groups and names that begin with __taffrail are reserved";
+
+    private static final String RESERVED_PREFIX = "__taffrail";
+
     public TopicEntry {
         TopicPartition.requireTopicName(name);
         configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
@@ -35,7 +41,7 @@ public record TopicEntry(
 
     /** Returns whether this name is reserved for internal topics. */
     public static boolean isInternal(String name) {
-        return name.startsWith("__");
+        return name.equals(GROUPS) || name.startsWith(RESERVED_PREFIX);
     }
 
     /** Returns a copy whose own settings are replaced by the given ones. */

@@ -34,7 +34,7 @@ final class CreateTopicDecision {
                             .with("required", FeatureLevel.GROUPS));
         }
         Assignments assignments = new Assignments(draft);
-        Optional<LogFailure> refusal = refusal(assignments, command);
+        Optional<LogFailure> refusal = refusal(draft, assignments, command);
         if (refusal.isPresent()) {
             return draft.refuse(refusal.get());
         }
@@ -59,9 +59,10 @@ final class CreateTopicDecision {
         return assignments.isEmpty() ? command.replicationFactor() : assignments.get(0).size();
     }
 
-    private static Optional<LogFailure> refusal(Assignments assignments, CreateTopic command) {
+    private static Optional<LogFailure> refusal(
+            Draft draft, Assignments assignments, CreateTopic command) {
         Problems problems = new Problems();
-        checkName(command.name(), problems);
+        checkName(draft, command.name(), problems);
         checkCounts(command, problems);
         assignments.check(command.assignments(), replicationFactor(command), problems);
         AlterConfigDecision.checkConfigs(command.configs(), replicationFactor(command), problems);
@@ -73,18 +74,21 @@ final class CreateTopicDecision {
                                         : assignments.nobodyHome(command.assignments()));
     }
 
-    private static void checkName(String name, Problems problems) {
+    private static void checkName(Draft draft, String name, Problems problems) {
         try {
             TopicPartition.requireTopicName(name);
         } catch (IllegalArgumentException e) {
             problems.add("topic", e.getMessage());
         }
-        problems.addUnless(
-                !TopicEntry.isInternal(name) || name.equals(TopicEntry.GROUPS),
-                "topic",
-                "topic name '"
-                        + name
-                        + "' begins with '__', which is reserved for internal topics");
+        if (TopicEntry.isInternal(name)) {
+            problems.addUnless(name.equals(TopicEntry.GROUPS), "topic", TopicEntry.RESERVED_NAMES);
+        } else if (name.startsWith("__") && !draft.supports(FeatureLevel.UNDERSCORE_NAMES)) {
+            problems.add(
+                    "topic",
+                    "names that begin with __ are reserved below feature level "
+                            + FeatureLevel.UNDERSCORE_NAMES
+                            + ": upgrade all nodes, then run 'taffrail cluster finalize'");
+        }
     }
 
     private static void checkCounts(CreateTopic command, Problems problems) {

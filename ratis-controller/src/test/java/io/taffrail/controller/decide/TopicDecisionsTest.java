@@ -14,6 +14,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TopicDecisionsTest {
     private final History history = new History();
@@ -51,11 +53,30 @@ class TopicDecisionsTest {
                         });
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3})
+    void otherNamesWithTwoUnderscoresNeedFeatureLevelThree(int level) {
+        History cluster = new History(level);
+        cluster.brokers(1);
+        Optional<LogFailure> refusal =
+                cluster.apply(
+                                new Command.CreateTopic(
+                                        TopicId.random(),
+                                        "__debezium-heartbeat.shop",
+                                        1,
+                                        1,
+                                        new TreeMap<>(),
+                                        List.of()))
+                        .refusal();
+        assertThat(refusal.flatMap(LogFailure::field))
+                .isEqualTo(level < 3 ? Optional.of("topic") : Optional.empty());
+    }
+
     @Test
     void theTopicOfConsumerGroupsIsTheOnlyInternalOne() {
         history.brokers(1);
         assertThat(create("__groups", 1, 1, Map.of()).refusal()).isEmpty();
-        assertThat(create("__others", 1, 1, Map.of()).refusal().orElseThrow().field())
+        assertThat(create("__taffrail-others", 1, 1, Map.of()).refusal().orElseThrow().field())
                 .contains("topic");
     }
 
