@@ -12,6 +12,8 @@ import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DeleteGroupResponse;
 import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.LeaseGroupRequest;
+import io.taffrail.api.v1.LeaseGroupResponse;
 import io.taffrail.api.v1.ListGroupsResponse;
 import io.taffrail.broker.coordinator.CommitChecks.Checked;
 import io.taffrail.broker.group.CoordinatorState;
@@ -73,6 +75,9 @@ final class CoordinatorAnswers {
             case DELETE ->
                     delete(coordinator, request.getDelete())
                             .thenApply(answer -> response.setDelete(answer).build());
+            case LEASE ->
+                    lease(coordinator, request.getLease())
+                            .thenApply(answer -> response.setLease(answer).build());
             case WRITER ->
                     new WriterAnswers(coordinator, checks)
                             .answer(
@@ -114,13 +119,12 @@ final class CoordinatorAnswers {
     private CompletableFuture<CommitResponse> commit(
             GroupCoordinator coordinator, CommitRequest request, Optional<String> principal) {
         return checks.check(request.getPositionsList())
-                .thenCompose(
-                        checked -> commit(coordinator, request.getGroupId(), checked, principal));
+                .thenCompose(checked -> commit(coordinator, request, checked, principal));
     }
 
     private static CompletableFuture<CommitResponse> commit(
             GroupCoordinator coordinator,
-            String groupId,
+            CommitRequest request,
             List<Checked> checked,
             Optional<String> principal) {
         List<Progress> positions = new ArrayList<>();
@@ -130,7 +134,13 @@ final class CoordinatorAnswers {
             }
         }
         return coordinator
-                .ask(new Event.Commit(groupId, positions, principal))
+                .ask(
+                        new Event.Commit(
+                                request.getGroupId(),
+                                positions,
+                                principal,
+                                request.getAllowRewind(),
+                                request.getLease()))
                 .thenCompose(CoordinatorAnswers::orFail)
                 .thenApply(reply -> response(checked, (Reply.Committed) reply));
     }
@@ -152,6 +162,16 @@ final class CoordinatorAnswers {
         return reply instanceof Reply.Refused refused
                 ? fail(refused.failure())
                 : CompletableFuture.completedFuture(reply);
+    }
+
+    // Leases
+
+    private static CompletableFuture<LeaseGroupResponse> lease(
+            GroupCoordinator coordinator, LeaseGroupRequest request) {
+        return coordinator
+                .ask(GroupTranslator.toModel(request))
+                .thenCompose(CoordinatorAnswers::orFail)
+                .thenApply(reply -> GroupTranslator.toProto((Reply.Leased) reply));
     }
 
     // Changes by operators

@@ -339,7 +339,10 @@ final class GroupCoordinator {
         outbox.expire(nowMs);
         markers.tick(state.table().writers(), nowMs);
         markers.takeConfirmed().ifPresent(this::add);
-        if (!waiting.isEmpty() || !state.rosters().isEmpty() || nowMs >= state.cleanUpMs()) {
+        if (!waiting.isEmpty()
+                || !state.rosters().isEmpty()
+                || !state.renewals().isEmpty()
+                || nowMs >= state.cleanUpMs()) {
             waiting.removeIf(task -> task.event() instanceof Event.Tick);
             add(new Event.Tick());
         }

@@ -17,6 +17,7 @@ import io.taffrail.broker.admin.Page;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.GroupEntry;
+import io.taffrail.broker.group.LeaseReport;
 import io.taffrail.broker.group.Member;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Roster;
@@ -24,10 +25,12 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.TopicImage;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -66,6 +69,9 @@ final class GroupDescriptions {
 
     private static boolean reads(CoordinatorState state, String groupId, String topic) {
         return state.roster(groupId).topics().contains(topic)
+                || reported(state, groupId).stream()
+                        .flatMap(member -> member.owned().stream())
+                        .anyMatch(owned -> owned.topic().equals(topic))
                 || positions(state, groupId, topic::equals).findAny().isPresent();
     }
 
@@ -80,20 +86,61 @@ final class GroupDescriptions {
                             String topic = topicName(state, partition);
                             return !topic.isEmpty() && topics.test(topic);
                         })
-                .map(partition -> toProto(state, groupId, partition));
+                .map(partition -> toProto(state, groupId, partition, Optional.empty()));
     }
 
     private static Optional<GroupSummary> summary(CoordinatorState state, String groupId) {
-        return state.table()
-                .group(groupId)
-                .map(
-                        entry ->
-                                GroupSummary.newBuilder()
-                                        .setGroupId(groupId)
-                                        .setKind(kind(entry))
-                                        .setState(state(state, groupId))
-                                        .setMemberCount(state.roster(groupId).members().size())
-                                        .build());
+        return state.table().group(groupId).map(entry -> summary(state, groupId, entry));
+    }
+
+    private static GroupSummary summary(CoordinatorState state, String groupId, GroupEntry entry) {
+        GroupSummary.Builder summary =
+                GroupSummary.newBuilder()
+                        .setGroupId(groupId)
+                        .setMemberCount(state.memberCount(groupId));
+        Optional<LeaseReport> report = state.report(groupId);
+        if (report.isEmpty()) {
+            return summary.setKind(kind(entry)).setState(state(state, groupId)).build();
+        }
+        return summary.setKind(GroupKind.GROUP_KIND_LEASED)
+                .setState(state(report.get()))
+                .setLeaseHolder(entry.lease().orElseThrow().holder())
+                .setLeaseProtocol(report.get().protocol())
+                .build();
+    }
+
+    private static GroupState state(LeaseReport report) {
+        if (report.rebalancing()) {
+            return GroupState.GROUP_STATE_REBALANCING;
+        }
+        return report.memberCount() == 0
+                ? GroupState.GROUP_STATE_EMPTY
+                : GroupState.GROUP_STATE_STABLE;
+    }
+
+    private static List<LeaseReport.Reported> reported(CoordinatorState state, String groupId) {
+        return state.report(groupId).map(LeaseReport::members).orElse(List.of());
+    }
+
+    /** Returns the owners that the holder of a lease reports, for the partitions that exist. */
+    private static Map<PartitionId, String> reportedOwners(CoordinatorState state, String groupId) {
+        Map<PartitionId, String> owners = new HashMap<>();
+        for (LeaseReport.Reported member : reported(state, groupId)) {
+            for (LeaseReport.Owned owned : member.owned()) {
+                state.metadata().topic(owned.topic()).stream()
+                        .flatMap(
+                                topic ->
+                                        owned.partitions().stream()
+                                                .flatMap(
+                                                        number -> topic.partition(number).stream()))
+                        .forEach(
+                                entry ->
+                                        owners.put(
+                                                new PartitionId(entry.topicId(), entry.partition()),
+                                                member.id()));
+            }
+        }
+        return owners;
     }
 
     private static GroupKind kind(GroupEntry entry) {
@@ -145,13 +192,14 @@ final class GroupDescriptions {
                 DescribeGroupResponse.newBuilder().setGroup(summary);
         if (page.after().isEmpty()) {
             state.roster(groupId).all().forEach(member -> response.addMembers(toProto(member)));
+            reported(state, groupId).forEach(member -> response.addMembers(toProto(member)));
             response.addAllMissingTopics(missingTopics(state, groupId, visibleTopics));
         }
+        Map<PartitionId, String> owners = reportedOwners(state, groupId);
         TreeMap<String, PartitionId> partitions = new TreeMap<>();
-        state.table()
-                .claims(groupId)
+        Stream.concat(state.table().claims(groupId).keySet().stream(), owners.keySet().stream())
                 .forEach(
-                        (partition, claim) -> {
+                        partition -> {
                             String topic = topicName(state, partition);
                             if (!topic.isEmpty() && NamePattern.anyMatches(visibleTopics, topic)) {
                                 partitions.put(sortKey(topic, partition.partition()), partition);
@@ -166,7 +214,8 @@ final class GroupDescriptions {
                         Page.tokenAfter(sortKey(last.getTopic(), last.getPartition())));
                 break;
             }
-            GroupPartition described = toProto(state, groupId, partition);
+            GroupPartition described =
+                    toProto(state, groupId, partition, Optional.ofNullable(owners.get(partition)));
             bytes += described.getSerializedSize();
             response.addPartitions(described);
         }
@@ -200,24 +249,40 @@ final class GroupDescriptions {
                 .build();
     }
 
+    private static GroupMember toProto(LeaseReport.Reported member) {
+        return GroupMember.newBuilder()
+                .setMemberId(member.id())
+                .setClientId(member.clientId())
+                .setAddress(member.address())
+                .setConnected(member.connected())
+                .build();
+    }
+
     private static GroupPartition toProto(
-            CoordinatorState state, String groupId, PartitionId partition) {
-        Claim claim = state.table().claim(groupId, partition).orElseThrow();
+            CoordinatorState state,
+            String groupId,
+            PartitionId partition,
+            Optional<String> reportedOwner) {
         GroupPosition.Builder position =
                 GroupPosition.newBuilder()
                         .setTopic(topicName(state, partition))
                         .setPartition(partition.partition())
-                        .setTopicId(partition.topicId().toString())
-                        .setMetadata(claim.metadata());
-        if (claim.hasPosition()) {
-            position.setPosition(GroupTranslator.toProto(claim.position()));
-        }
-        GroupPartition.Builder described = GroupPartition.newBuilder().setPosition(position);
-        if (state.roster(groupId).owns(claim)) {
-            described.setMemberId(claim.owner().orElseThrow());
-        }
-        claim.commitTimeMs().ifPresent(timeMs -> described.setCommitTime(toProto(timeMs)));
-        return described.build();
+                        .setTopicId(partition.topicId().toString());
+        GroupPartition.Builder described = GroupPartition.newBuilder();
+        Optional<Claim> claim = state.table().claim(groupId, partition);
+        claim.map(Claim::metadata).ifPresent(position::setMetadata);
+        claim.filter(Claim::hasPosition)
+                .map(Claim::position)
+                .map(GroupTranslator::toProto)
+                .ifPresent(position::setPosition);
+        claim.filter(state.roster(groupId)::owns)
+                .flatMap(Claim::owner)
+                .or(() -> reportedOwner)
+                .ifPresent(described::setMemberId);
+        claim.map(Claim::commitTimeMs)
+                .orElse(OptionalLong.empty())
+                .ifPresent(timeMs -> described.setCommitTime(toProto(timeMs)));
+        return described.setPosition(position).build();
     }
 
     private static Timestamp toProto(long timeMs) {

@@ -108,7 +108,7 @@ public final class GroupFigures {
         for (CoordinatorState state : states) {
             for (String groupId : state.table().groupIds()) {
                 groups += state.table().group(groupId).isPresent() ? 1 : 0;
-                members += state.roster(groupId).members().size();
+                members += state.memberCount(groupId);
                 List<Committed> committed = committed(state, groupId);
                 positions += committed.size();
                 committed.stream().limit((long) ASKED - asked.size()).forEach(asked::add);

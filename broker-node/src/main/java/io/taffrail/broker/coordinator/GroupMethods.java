@@ -68,6 +68,7 @@ final class GroupMethods {
         return List.of(
                 join(),
                 MethodDefinitions.unary(GroupServiceGrpc.getCommitMethod(), this::commit),
+                MethodDefinitions.unary(GroupServiceGrpc.getLeaseGroupMethod(), router::lease),
                 MethodDefinitions.unary(GroupServiceGrpc.getListGroupsMethod(), this::list),
                 MethodDefinitions.unary(GroupServiceGrpc.getDescribeGroupMethod(), this::describe),
                 MethodDefinitions.unary(
@@ -162,7 +163,12 @@ final class GroupMethods {
         return router.askAbout(
                         request.getGroupId(),
                         showing(ResourceKind.TOPIC).setDescribe(request).build())
-                .thenCompose(answer -> withLag(answer.getDescribe()));
+                .thenApply(AskCoordinatorResponse::getDescribe)
+                .thenCompose(
+                        page ->
+                                request.getSkipLag()
+                                        ? CompletableFuture.completedFuture(page)
+                                        : withLag(page));
     }
 
     private CompletableFuture<DescribeGroupResponse> withLag(DescribeGroupResponse page) {

@@ -7,9 +7,11 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.taffrail.api.internal.v1.StoredClaim;
 import io.taffrail.api.internal.v1.StoredGroup;
+import io.taffrail.api.internal.v1.StoredLease;
 import io.taffrail.api.internal.v1.StoredWriter;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.GroupEntry;
+import io.taffrail.broker.group.GroupLease;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.UnknownFields;
@@ -109,7 +111,16 @@ final class GroupRecords {
                         .addAllKnownTopics(entry.knownTopics())
                         .setUnknownFields(KeptFields.of(entry.unknown()));
         entry.idleSinceMs().ifPresent(stored::setIdleSinceMs);
+        entry.lease().map(GroupRecords::stored).ifPresent(stored::setLease);
         return stored.build();
+    }
+
+    private static StoredLease stored(GroupLease lease) {
+        return StoredLease.newBuilder()
+                .setNumber(lease.number())
+                .setHolder(lease.holder())
+                .setProtocol(lease.protocol())
+                .build();
     }
 
     private static StoredClaim stored(Claim claim) {
@@ -178,7 +189,12 @@ final class GroupRecords {
                         ? OptionalLong.of(stored.getIdleSinceMs())
                         : OptionalLong.empty(),
                 List.copyOf(stored.getKnownTopicsList()),
+                stored.hasLease() ? Optional.of(lease(stored.getLease())) : Optional.empty(),
                 KeptFields.of(stored.getUnknownFields()));
+    }
+
+    private static GroupLease lease(StoredLease stored) {
+        return new GroupLease(stored.getNumber(), stored.getHolder(), stored.getProtocol());
     }
 
     private static Claim claim(StoredClaim stored) {

@@ -16,6 +16,8 @@ import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
+import io.taffrail.api.v1.LeaseGroupRequest;
+import io.taffrail.api.v1.LeaseGroupResponse;
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
 import io.taffrail.broker.forward.AttendLink;
 import io.taffrail.broker.forward.ForwardOutcome;
@@ -233,6 +235,9 @@ final class GroupRouter implements GroupAccess, WriterAccess {
             CommitRequest request, Optional<String> principal) {
         try {
             GroupRules.check(request);
+            if (request.getAllowRewind() || request.getLease() != 0) {
+                GroupRules.checkLeaseLevel(cluster.image());
+            }
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }
@@ -246,6 +251,21 @@ final class GroupRouter implements GroupAccess, WriterAccess {
                                                 .setPrincipal(principal.orElse(""))
                                                 .build()))
                 .thenApply(AskCoordinatorResponse::getCommit);
+    }
+
+    /** Takes, renews or returns a lease. Fails with a {@link StatusRuntimeException}. */
+    CompletableFuture<LeaseGroupResponse> lease(LeaseGroupRequest request) {
+        try {
+            GroupRules.check(request);
+            GroupRules.checkLeaseLevel(cluster.image());
+        } catch (RefusedException e) {
+            return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
+        }
+        AskCoordinatorRequest question =
+                AskCoordinatorRequest.newBuilder().setLease(request).build();
+        return topic.create()
+                .thenCompose(created -> ask(GroupTopic.partitionOf(request.getGroupId()), question))
+                .thenApply(AskCoordinatorResponse::getLease);
     }
 
     @Override

@@ -6,16 +6,22 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.Assignor;
 import io.taffrail.api.v1.CommitRequest;
+import io.taffrail.api.v1.GroupMember;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinRequest;
+import io.taffrail.api.v1.LeaseGroupRequest;
+import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.group.Member;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.group.GroupIds;
 import java.util.List;
 import java.util.UUID;
@@ -28,6 +34,8 @@ public final class GroupRules {
     private static final int MAX_ID_BYTES = GroupIds.MAX_BYTES;
     private static final int MAX_METADATA_BYTES = 4_096;
     private static final int MAX_POSITIONS = 10_000;
+    private static final int MAX_REPORTED_MEMBERS = 10_000;
+    private static final int MAX_REPORTED_BYTES = 1_024;
     private static final int MAX_REJOIN_TIMEOUT_MS = 1_800_000;
 
     private static final int MAX_TRANSACTION_TIMEOUT_MS = 900_000;
@@ -125,9 +133,69 @@ public final class GroupRules {
                 count >= 1 && count <= MAX_POSITIONS,
                 "positions",
                 "there must be 1 to %d, but there are %d".formatted(MAX_POSITIONS, count));
+        checkNotNegative(request.getLease(), "lease");
+        boolean withoutGrants = request.getAllowRewind() || request.getLease() != 0;
         for (int i = 0; i < count; i++) {
             checkCommitted(request.getPositions(i), i);
+            if (withoutGrants && request.getPositions(i).getGrant() != 0) {
+                throw refused("positions", i, "grant", "must be 0 with allow_rewind or a lease");
+            }
         }
+    }
+
+    static void check(LeaseGroupRequest request) throws RefusedException {
+        checkGroupId(request.getGroupId(), "group_id");
+        require(!request.getHolder().isEmpty(), "holder", "must not be empty");
+        checkLength(MAX_ID_BYTES, request.getHolder(), "holder");
+        require(
+                request.getHolder().chars().noneMatch(Character::isISOControl),
+                "holder",
+                "must not contain control characters");
+        checkNotNegative(request.getLease(), "lease");
+        require(
+                request.getLease() != 0 || !request.getRelease(),
+                "lease",
+                "is required for a release");
+        checkLength(MAX_ID_BYTES, request.getProtocol(), "protocol");
+        require(
+                request.getMembersCount() <= MAX_REPORTED_MEMBERS,
+                "members",
+                "there may be %d, but there are %d"
+                        .formatted(MAX_REPORTED_MEMBERS, request.getMembersCount()));
+        for (int i = 0; i < request.getMembersCount(); i++) {
+            check(request.getMembers(i), "members[" + i + "].");
+        }
+    }
+
+    private static void check(LeasedMember leased, String path) throws RefusedException {
+        GroupMember member = leased.getMember();
+        require(!member.getMemberId().isEmpty(), path + "member.member_id", "must not be empty");
+        checkLength(MAX_REPORTED_BYTES, member.getMemberId(), path + "member.member_id");
+        checkLength(MAX_REPORTED_BYTES, member.getClientId(), path + "member.client_id");
+        checkLength(MAX_REPORTED_BYTES, member.getAddress(), path + "member.address");
+    }
+
+    /**
+     * Refuses leases and rewinds while a coordinator may be too old. It would ignore the fields of
+     * a commit.
+     */
+    static void checkLeaseLevel(MetadataImage image) throws RefusedException {
+        if (image.featureLevel() >= FeatureLevel.GROUP_LEASES) {
+            return;
+        }
+        if (image.version().equals(MetadataImage.EMPTY.version())) {
+            throw new RefusedException(
+                    LogFailure.of(
+                            LogError.LEADER_UNKNOWN,
+                            "this broker is starting, and has no metadata yet"));
+        }
+        throw new RefusedException(
+                LogFailure.of(
+                                LogError.FEATURE_LEVEL_TOO_LOW,
+                                ("leases and allow_rewind need feature level %d, but the cluster has %d:"
+                                                + " upgrade all nodes, and run 'taffrail cluster finalize'")
+                                        .formatted(FeatureLevel.GROUP_LEASES, image.featureLevel()))
+                        .with("required", FeatureLevel.GROUP_LEASES));
     }
 
     /** Checks the positions of a transaction. */

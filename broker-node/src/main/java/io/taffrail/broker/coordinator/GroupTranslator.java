@@ -4,16 +4,24 @@ package io.taffrail.broker.coordinator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AssignmentChanges;
 import io.taffrail.api.v1.Assignor;
+import io.taffrail.api.v1.GroupMember;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Joined;
+import io.taffrail.api.v1.LeaseGroupRequest;
+import io.taffrail.api.v1.LeaseGroupResponse;
+import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.Membership;
+import io.taffrail.api.v1.OwnedPartitions;
 import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.GroupStart;
+import io.taffrail.broker.group.LeaseReport;
 import io.taffrail.broker.group.Message;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Progress;
+import io.taffrail.broker.group.Reply;
 import io.taffrail.broker.group.Terms;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
@@ -144,5 +152,39 @@ final class GroupTranslator {
             response.setChanges(changes);
         }
         return response.build();
+    }
+
+    static Event.Lease toModel(LeaseGroupRequest request) {
+        return new Event.Lease(
+                request.getGroupId(),
+                request.getHolder(),
+                request.getLease(),
+                request.getRelease(),
+                new LeaseReport(
+                        request.getProtocol(),
+                        request.getRebalancing(),
+                        request.getMembersCount(),
+                        request.getMembersList().stream().map(GroupTranslator::toModel).toList()));
+    }
+
+    private static LeaseReport.Reported toModel(LeasedMember leased) {
+        GroupMember member = leased.getMember();
+        return new LeaseReport.Reported(
+                member.getMemberId(),
+                member.getClientId(),
+                member.getAddress(),
+                member.getConnected(),
+                leased.getOwnedList().stream().map(GroupTranslator::toModel).toList());
+    }
+
+    private static LeaseReport.Owned toModel(OwnedPartitions owned) {
+        return new LeaseReport.Owned(owned.getTopic(), List.copyOf(owned.getPartitionsList()));
+    }
+
+    static LeaseGroupResponse toProto(Reply.Leased leased) {
+        return LeaseGroupResponse.newBuilder()
+                .setLease(leased.number())
+                .setTimeoutMs(Math.toIntExact(leased.timeoutMs()))
+                .build();
     }
 }

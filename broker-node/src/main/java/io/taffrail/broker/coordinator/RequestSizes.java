@@ -5,6 +5,8 @@ import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.WriterRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinRequest;
+import io.taffrail.api.v1.LeasedMember;
+import io.taffrail.api.v1.OwnedPartitions;
 import io.taffrail.broker.group.Message;
 
 /** Estimates of the heap that requests about groups occupy until they are answered, in bytes. */
@@ -13,6 +15,9 @@ final class RequestSizes {
 
     /** Position, topic or group in a list, as a message and in the model. */
     private static final int ITEM = 256;
+
+    /** Number of a partition in a list, as a message and in the model. */
+    private static final int NUMBER = 32;
 
     /** Questions to a leader about one partition, with their answers. */
     private static final int LOOKUP = 1_024;
@@ -38,6 +43,12 @@ final class RequestSizes {
                         + ofItems(request.getSetPositions().getPositionsCount());
         for (GroupPosition position : request.getCommit().getPositionsList()) {
             bytes += position.getGrant() == 0 ? ITEM + LOOKUP : ITEM;
+        }
+        for (LeasedMember member : request.getLease().getMembersList()) {
+            bytes += ofItems(2 + member.getOwnedCount());
+            for (OwnedPartitions owned : member.getOwnedList()) {
+                bytes += (long) NUMBER * owned.getPartitionsCount();
+            }
         }
         WriterRequest writer = request.getWriter();
         bytes +=

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Decisions about positions that clients store (G1, G8). */
+/** Decisions about positions that clients store (G1, G8, G19). */
 final class Commits {
     private Commits() {}
 
@@ -18,23 +18,27 @@ final class Commits {
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
         }
+        Optional<LogFailure> fenced = Leases.refusalOfChange(draft, event.groupId(), event.lease());
         List<Optional<LogFailure>> results = new ArrayList<>(event.positions().size());
         for (Progress progress : event.positions()) {
-            results.add(commit(draft, event.groupId(), progress, event.principal()));
+            results.add(fenced.or(() -> commit(draft, event, progress)));
         }
         return new Reply.Committed(results);
     }
 
-    private static Optional<LogFailure> commit(
-            Draft draft, String groupId, Progress progress, Optional<String> principal) {
-        Optional<LogFailure> refusal = refusalOfSender(draft, groupId, progress, principal);
+    private static Optional<LogFailure> commit(Draft draft, Event.Commit event, Progress progress) {
+        String groupId = event.groupId();
+        Optional<LogFailure> refusal = refusalOfSender(draft, groupId, progress, event.principal());
         if (refusal.isPresent()) {
             return refusal;
         }
-        refusal =
-                draft.table().claim(groupId, progress.partition()).isPresent()
-                        ? store(draft, groupId, progress)
-                        : storeFirst(draft, groupId, progress);
+        if (draft.table().claim(groupId, progress.partition()).isEmpty()) {
+            refusal = storeFirst(draft, groupId, progress);
+        } else if (event.rewinds()) {
+            refusal = replace(draft, groupId, progress);
+        } else {
+            refusal = store(draft, groupId, progress);
+        }
         if (progress.grant() == 0) {
             draft.share(groupId, Roster.Share.NOW); // it may have had no position before
         }
@@ -109,10 +113,37 @@ final class Commits {
         if (!moves && !changesMetadata) {
             return Optional.empty();
         }
+        LogPosition to = moves ? progress.position() : claim.position(); // keeps its epoch
+        return write(draft, groupId, progress, claim, to);
+    }
+
+    /**
+     * Stores a position even if it is older (G8). A move back ends the grant as a reset does, so
+     * that a former owner cannot undo it (G1).
+     */
+    private static Optional<LogFailure> replace(Draft draft, String groupId, Progress progress) {
+        Claim claim = draft.table().claim(groupId, progress.partition()).orElseThrow();
+        LogPosition to = progress.position();
+        if (!claim.hasPosition()) {
+            return write(draft, groupId, progress, claim, to);
+        }
+        if (to.offset() == claim.position().offset() && to.leaderEpoch().isEmpty()) {
+            to = claim.position(); // keeps its epoch
+        }
+        if (to.equals(claim.position()) && progress.metadata().equals(claim.metadata())) {
+            return Optional.empty();
+        }
+        if (claim.position().isAfter(to)) {
+            claim = claim.movedTo(to, draft.nextGrant()).withMetadata(claim.metadata());
+        }
+        return write(draft, groupId, progress, claim, to);
+    }
+
+    private static Optional<LogFailure> write(
+            Draft draft, String groupId, Progress progress, Claim claim, LogPosition to) {
         long growth = Sizes.ofClaim(progress.metadata()) - Sizes.ofClaim(claim.metadata());
         Optional<LogFailure> refusal = Growth.ofStored(draft, groupId, growth);
         if (refusal.isEmpty()) {
-            LogPosition to = moves ? progress.position() : claim.position(); // keeps its epoch
             draft.put(
                     groupId,
                     progress.partition(),

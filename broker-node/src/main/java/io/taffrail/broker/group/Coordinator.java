@@ -38,6 +38,8 @@ public final class Coordinator {
     private static Reply decide(Draft draft, Event event) {
         if (event instanceof Event.Commit commit) {
             return Commits.commit(draft, commit);
+        } else if (event instanceof Event.Lease lease) {
+            return Leases.decide(draft, lease);
         } else if (event instanceof Event.Reset reset) {
             return Resets.reset(draft, reset);
         } else if (event instanceof Event.Delete delete) {
@@ -79,6 +81,10 @@ public final class Coordinator {
         }
         if (!draft.table().group(groupId).get().isSupported()) {
             return new Reply.Refused(wrongKind(groupId));
+        }
+        Optional<LogFailure> leased = Leases.refusal(draft, groupId, LogError.GROUP_NOT_EMPTY);
+        if (leased.isPresent()) {
+            return new Reply.Refused(leased.get());
         }
         int members = draft.roster(groupId).members().size();
         if (members > 0) {

@@ -16,7 +16,8 @@ import org.pcollections.PMap;
  *
  * @param table what the log holds
  * @param rosters members of the groups, by group id
- * @param memberBytes sum of the rosters' bytes
+ * @param renewals last renewal of each stored lease, by group id
+ * @param memberBytes sum of the bytes of rosters and renewals
  * @param seats member of each open stream
  * @param lastGrant last grant that was given; the leader epoch is in the upper 32 bits
  * @param cleanUpMs time at which idle groups are looked for
@@ -24,6 +25,7 @@ import org.pcollections.PMap;
 public record CoordinatorState(
         GroupTable table,
         PMap<String, Roster> rosters,
+        PMap<String, Renewal> renewals,
         long memberBytes,
         PMap<Long, Seat> seats,
         MetadataImage metadata,
@@ -34,7 +36,7 @@ public record CoordinatorState(
 
     /**
      * Returns the state in which a new coordinator begins. Every owner may still run, so it is
-     * missing for a session timeout (G5).
+     * missing for a session timeout (G5). Every lease gets a full timeout (G19).
      *
      * @param table content of the complete log, up to the beginning of the leader epoch
      */
@@ -45,18 +47,28 @@ public record CoordinatorState(
             Moment now,
             GroupTimeouts timeouts) {
         PMap<String, Roster> rosters = HashTreePMap.empty();
+        PMap<String, Renewal> renewals = HashTreePMap.empty();
         for (String groupId : table.groupIds()) {
             if (table.group(groupId).filter(GroupEntry::isSupported).isPresent()) {
                 Roster roster = missingOwners(table, groupId, metadata, now, timeouts);
                 if (!roster.members().isEmpty()) {
                     rosters = rosters.plus(groupId, roster);
                 }
+                Optional<GroupLease> lease = table.group(groupId).flatMap(GroupEntry::lease);
+                if (lease.isPresent()) {
+                    renewals =
+                            renewals.plus(
+                                    groupId,
+                                    Renewal.of(LeaseReport.unknown(lease.get()), now, timeouts));
+                }
             }
         }
         return new CoordinatorState(
                 table,
                 rosters,
-                rosters.values().stream().mapToLong(Roster::bytes).sum(),
+                renewals,
+                rosters.values().stream().mapToLong(Roster::bytes).sum()
+                        + renewals.values().stream().mapToLong(Renewal::bytes).sum(),
                 HashTreePMap.empty(),
                 metadata,
                 // Higher if a coordinator of this epoch has failed, and begins again
@@ -77,7 +89,8 @@ public record CoordinatorState(
                 last = Math.max(last, claim.grant());
             }
         }
-        return new CoordinatorState(table, rosters, memberBytes, seats, metadata, last, cleanUpMs);
+        return new CoordinatorState(
+                table, rosters, renewals, memberBytes, seats, metadata, last, cleanUpMs);
     }
 
     private static Roster missingOwners(
@@ -113,6 +126,18 @@ public record CoordinatorState(
     /** Returns the members of a group. */
     public Roster roster(String groupId) {
         return rosters.getOrDefault(groupId, Roster.EMPTY);
+    }
+
+    /** Returns the holder's view of a group, or empty if it is not leased. */
+    public Optional<LeaseReport> report(String groupId) {
+        return Optional.ofNullable(renewals.get(groupId)).map(Renewal::report);
+    }
+
+    /** Returns the number of a group's members, which its holder reports if it is leased. */
+    public int memberCount(String groupId) {
+        return report(groupId)
+                .map(LeaseReport::memberCount)
+                .orElse(roster(groupId).members().size());
     }
 
     /** Returns whether members want partitions for whose positions there was no room (G18). */

@@ -30,6 +30,7 @@ final class Draft {
     private final Set<String> withChangedTopics = new LinkedHashSet<>();
     private GroupTable table;
     private PMap<String, Roster> rosters;
+    private PMap<String, Renewal> renewals;
     private PMap<Long, Seat> seats;
     private MetadataImage metadata;
     private long memberBytes;
@@ -43,6 +44,7 @@ final class Draft {
         this.room = room;
         table = state.table();
         rosters = state.rosters();
+        renewals = state.renewals();
         memberBytes = state.memberBytes();
         seats = state.seats();
         metadata = state.metadata();
@@ -53,7 +55,14 @@ final class Draft {
     Decision decided(List<Reply> replies) {
         return new Decision(
                 new CoordinatorState(
-                        table, rosters, memberBytes, seats, metadata, lastGrant, cleanUpMs),
+                        table,
+                        rosters,
+                        renewals,
+                        memberBytes,
+                        seats,
+                        metadata,
+                        lastGrant,
+                        cleanUpMs),
                 List.copyOf(records.values()),
                 messages,
                 replies,
@@ -188,6 +197,25 @@ final class Draft {
     /** Returns the groups whose rosters were changed by this decision. */
     Set<String> touched() {
         return touched;
+    }
+
+    /** Returns the last renewal of each lease. Later changes do not affect the result. */
+    Map<String, Renewal> renewals() {
+        return renewals;
+    }
+
+    long leaseBytes(String groupId) {
+        return renewals.containsKey(groupId) ? renewals.get(groupId).bytes() : 0;
+    }
+
+    void put(String groupId, Renewal renewal) {
+        memberBytes += renewal.bytes() - leaseBytes(groupId);
+        renewals = renewals.plus(groupId, renewal);
+    }
+
+    void forgetRenewal(String groupId) {
+        memberBytes -= leaseBytes(groupId);
+        renewals = renewals.minus(groupId);
     }
 
     Optional<Seat> seat(long stream) {

@@ -43,8 +43,29 @@ public sealed interface Event {
      * A client stores positions. Answered with {@link Reply.Committed}.
      *
      * @param principal proven name of the client, if it is known (G17)
+     * @param rewinds whether a position also replaces a later one (G8)
+     * @param lease lease of the client, or 0 (G19)
      */
-    record Commit(String groupId, List<Progress> positions, Optional<String> principal)
+    record Commit(
+            String groupId,
+            List<Progress> positions,
+            Optional<String> principal,
+            boolean rewinds,
+            long lease)
+            implements Event {
+        /** Creates a commit that only moves forward, without a lease. */
+        public Commit(String groupId, List<Progress> positions, Optional<String> principal) {
+            this(groupId, positions, principal, false, 0);
+        }
+    }
+
+    /**
+     * A client takes, renews or returns a lease (G19). Answered with {@link Reply.Leased} or {@link
+     * Reply.Refused}.
+     *
+     * @param number lease to renew or return, or 0 to take one
+     */
+    record Lease(String groupId, String holder, long number, boolean releases, LeaseReport report)
             implements Event {}
 
     /**

@@ -2,6 +2,7 @@
 package io.taffrail.broker.group;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -10,14 +11,20 @@ import java.util.OptionalLong;
  * @param kind number of the group's kind; see {@link #CONSUMER}
  * @param idleSinceMs time since which the group has no members, or empty if it has some
  * @param knownTopics names of topics that the group has read or waited for, in ascending order (G7)
+ * @param lease present lease (G19)
  */
 public record GroupEntry(
-        int kind, OptionalLong idleSinceMs, List<String> knownTopics, UnknownFields unknown) {
+        int kind,
+        OptionalLong idleSinceMs,
+        List<String> knownTopics,
+        Optional<GroupLease> lease,
+        UnknownFields unknown) {
     /** Kind whose partitions have one owner at a time. */
     public static final int CONSUMER = 1;
 
     static GroupEntry created(OptionalLong idleSinceMs) {
-        return new GroupEntry(CONSUMER, idleSinceMs, List.of(), UnknownFields.NONE);
+        return new GroupEntry(
+                CONSUMER, idleSinceMs, List.of(), Optional.empty(), UnknownFields.NONE);
     }
 
     /** Returns whether this build can serve the group. */
@@ -26,10 +33,19 @@ public record GroupEntry(
     }
 
     GroupEntry idleSince(OptionalLong timeMs) {
-        return new GroupEntry(kind, timeMs, knownTopics, unknown);
+        return new GroupEntry(kind, timeMs, knownTopics, lease, unknown);
     }
 
     GroupEntry knowing(List<String> topics) {
-        return new GroupEntry(kind, idleSinceMs, topics, unknown);
+        return new GroupEntry(kind, idleSinceMs, topics, lease, unknown);
+    }
+
+    GroupEntry leased(GroupLease taken) {
+        return new GroupEntry(kind, OptionalLong.empty(), knownTopics, Optional.of(taken), unknown);
+    }
+
+    GroupEntry releasedAt(long timeMs) {
+        return new GroupEntry(
+                kind, OptionalLong.of(timeMs), knownTopics, Optional.empty(), unknown);
     }
 }

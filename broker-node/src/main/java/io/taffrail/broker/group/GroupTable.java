@@ -61,6 +61,13 @@ public final class GroupTable {
                             - size(Optional.ofNullable(before.claims.get(claim.partition())));
         } else {
             after = new Group(((GroupRecord.OfGroup) record).value(), before.claims);
+            highest =
+                    Math.max(
+                            highest,
+                            after.entry
+                                    .flatMap(GroupEntry::lease)
+                                    .map(GroupLease::number)
+                                    .orElse(0L));
             growth = size(record.groupId(), after.entry) - size(record.groupId(), before.entry);
         }
         return new GroupTable(
@@ -116,7 +123,9 @@ public final class GroupTable {
         return groups.getOrDefault(groupId, Group.NONE).claims.keySet();
     }
 
-    /** Returns the highest grant in the records, including those that were deleted since. */
+    /**
+     * Returns the highest grant or lease in the records, including those that were deleted since.
+     */
     long highestGrant() {
         return highestGrant;
     }

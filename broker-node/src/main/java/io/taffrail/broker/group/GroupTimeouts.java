@@ -24,4 +24,9 @@ public record GroupTimeouts(long sessionMs, long shareMs, long seekMs, long expi
     long heartbeatMs() {
         return sessionMs / 5;
     }
+
+    /** Returns the time after which a lease ends without a renewal (G19): 6 s by default. */
+    long leaseMs() {
+        return 3 * heartbeatMs();
+    }
 }

@@ -46,7 +46,6 @@ final class Growth {
         return ofMember(draft, event).or(() -> ofFirstPositions(draft, event));
     }
 
-    /** Checks a member. One group leaves half of the share to the others. */
     private static Optional<LogFailure> ofMember(Draft draft, Event.Opened event) {
         Roster roster = draft.roster(event.groupId());
         Optional<Terms> before = roster.member(event.memberId()).map(Member::terms);
@@ -54,9 +53,20 @@ final class Growth {
         if (growth <= (before.filter(Terms::isUnknown).isPresent() ? RETURNING_BYTES : 0)) {
             return Optional.empty();
         }
+        return ofMembers(draft, roster.bytes(), growth);
+    }
+
+    /** Checks a lease that will occupy {@code bytes} in all, with the members that it reports. */
+    static Optional<LogFailure> ofLease(Draft draft, String groupId, long bytes) {
+        long before = draft.leaseBytes(groupId);
+        return bytes <= before ? Optional.empty() : ofMembers(draft, before, bytes - before);
+    }
+
+    /** Checks more bytes for members. One group leaves half of the share to the others. */
+    private static Optional<LogFailure> ofMembers(Draft draft, long groupBytes, long growth) {
         GroupLimits limits = draft.limits();
         String remedy = "use fewer members or topics";
-        if (roster.bytes() + growth > limits.memberBytes() / 2) {
+        if (groupBytes + growth > limits.memberBytes() / 2) {
             return Optional.of(
                     limits.exceeded("the members of one group", limits.memberBytes() / 2, remedy));
         }

@@ -26,7 +26,9 @@ final class Memberships {
         String groupId = event.groupId();
         Optional<GroupEntry> group = draft.table().group(groupId);
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, groupId).or(() -> Growth.ofJoin(draft, event));
+                Coordinator.unusable(draft, groupId)
+                        .or(() -> Leases.refusal(draft, groupId, LogError.WRONG_GROUP_KIND))
+                        .or(() -> Growth.ofJoin(draft, event));
         if (refusal.isPresent()) {
             draft.end(event.stream(), refusal);
             return;

@@ -21,7 +21,11 @@ final class Moves {
         for (Move move : event.moves()) {
             Progress to = move.to();
             Optional<LogFailure> refusal =
-                    Commits.refusalOfSender(draft, event.groupId(), to, event.principal());
+                    Leases.refusal(draft, event.groupId(), LogError.GROUP_NOT_EMPTY)
+                            .or(
+                                    () ->
+                                            Commits.refusalOfSender(
+                                                    draft, event.groupId(), to, event.principal()));
             if (refusal.isPresent()) {
                 return refusal;
             }

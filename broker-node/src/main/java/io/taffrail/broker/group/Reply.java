@@ -22,6 +22,12 @@ public sealed interface Reply {
     /** Position of each partition before the reset. */
     record Reset(Map<PartitionId, LogPosition> before) implements Reply {}
 
+    /** Lease that the caller holds, and the time after which it ends without a renewal. */
+    record Leased(long number, long timeoutMs) implements Reply {
+        /** Answer to a release. */
+        static final Leased NONE = new Leased(0, 0);
+    }
+
     /** A writer is closed. Its transactions from {@code committedCount} on are aborted. */
     record Closed(int committedCount) implements Reply {}
 

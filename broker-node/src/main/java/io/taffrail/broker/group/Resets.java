@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ final class Resets {
         String groupId = event.groupId();
         Optional<LogFailure> refusal =
                 Coordinator.unusable(draft, groupId)
+                        .or(() -> Leases.refusal(draft, groupId, LogError.GROUP_NOT_EMPTY))
                         .or(() -> Growth.ofPositions(draft, groupId, event.positions().keySet()));
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());

@@ -26,7 +26,31 @@ final class Sizes {
     /** Share that waits for its marker. */
     static final int SHARE = 128;
 
+    /** Lease with the longest names, stored and in memory. */
+    static final int LEASE = 2_048;
+
+    /** Member that a holder reports, without its texts. */
+    private static final int REPORTED = 256;
+
+    /** Number of a partition in a report. */
+    private static final int NUMBER = 24;
+
     private Sizes() {}
+
+    static long ofLease(LeaseReport report) {
+        long bytes = LEASE;
+        for (LeaseReport.Reported member : report.members()) {
+            bytes +=
+                    REPORTED
+                            + ofText(member.id())
+                            + ofText(member.clientId())
+                            + ofText(member.address());
+            for (LeaseReport.Owned owned : member.owned()) {
+                bytes += TOPIC + ofText(owned.topic()) + (long) NUMBER * owned.partitions().size();
+            }
+        }
+        return bytes;
+    }
 
     static long ofWriter(WriterEntry writer) {
         WriterTerms terms = writer.terms();

@@ -21,6 +21,7 @@ final class Timeouts {
                 draft.put(groupId, draft.roster(groupId)); // so that this decision shares them
             }
         }
+        Leases.expire(draft);
         if (draft.takeCleanUp()) {
             Writers.cleanUp(draft);
             List.copyOf(draft.table().groupIds()).forEach(groupId -> cleanUp(draft, groupId));
@@ -73,7 +74,9 @@ final class Timeouts {
             draft.delete(groupId);
             return;
         }
-        if (!group.get().isSupported() || !draft.roster(groupId).members().isEmpty()) {
+        if (!group.get().isSupported()
+                || group.get().lease().isPresent()
+                || !draft.roster(groupId).members().isEmpty()) {
             return;
         }
         OptionalLong idleSinceMs = group.get().idleSinceMs();

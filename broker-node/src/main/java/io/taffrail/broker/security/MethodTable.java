@@ -29,6 +29,7 @@ import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OffsetQuery;
@@ -107,6 +108,11 @@ final class MethodTable {
                         both(group(READ, q.getGroupId()), positions(q.getPositionsList(), image)),
                 Optional.of(q -> fromOutside((CommitRequest) q)),
                 Optional.empty());
+        add(
+                GroupServiceGrpc.getLeaseGroupMethod(),
+                (q, image) -> group(READ, q.getGroupId()),
+                Optional.of(q -> unlessRenewal((LeaseGroupRequest) q)),
+                Optional.empty());
         query( // and its handler filters the groups
                 GroupServiceGrpc.getListGroupsMethod(),
                 q -> q.getTopic().isEmpty() ? List.of() : topic(DESCRIBE, q.getTopic()));
@@ -117,9 +123,16 @@ final class MethodTable {
         change(GroupServiceGrpc.getDeleteGroupMethod(), q -> group(DELETE, q.getGroupId()));
     }
 
+    /** Returns a request that takes or returns a lease, without its members. */
+    private static Optional<Message> unlessRenewal(LeaseGroupRequest request) {
+        return request.getLease() == 0 || request.getRelease()
+                ? Optional.of(request.toBuilder().clearMembers().build())
+                : Optional.empty();
+    }
+
     /**
-     * Returns the positions without a grant, which move a group as a reset does. Their metadata
-     * belongs to the application.
+     * Returns the positions without a grant or a lease, which move a group as a reset does. Their
+     * metadata belongs to the application.
      */
     private static Optional<Message> fromOutside(CommitRequest commit) {
         List<GroupPosition> outside =
@@ -127,7 +140,7 @@ final class MethodTable {
                         .filter(position -> position.getGrant() == 0)
                         .map(position -> position.toBuilder().clearMetadata().build())
                         .toList();
-        return outside.isEmpty()
+        return outside.isEmpty() || commit.getLease() != 0
                 ? Optional.empty()
                 : Optional.of(commit.toBuilder().clearPositions().addAllPositions(outside).build());
     }

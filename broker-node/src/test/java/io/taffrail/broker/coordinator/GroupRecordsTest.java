@@ -8,6 +8,7 @@ import com.google.protobuf.UnknownFieldSet;
 import io.taffrail.api.internal.v1.StoredClaim;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.GroupEntry;
+import io.taffrail.broker.group.GroupLease;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.GroupStart;
 import io.taffrail.broker.group.PartitionId;
@@ -57,6 +58,8 @@ class GroupRecordsTest {
                                         1,
                                         OptionalLong.of(7),
                                         List.of("orders"),
+                                        Optional.of(
+                                                new GroupLease(1L << 32, "gateway-1", "consumer")),
                                         UnknownFields.NONE)));
         GroupRecord owned = claim(new LogPosition(5, OptionalInt.of(2)), Optional.empty());
         GroupRecord starting =

@@ -3,20 +3,36 @@ package io.taffrail.broker.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.rpc.Status;
+import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.ServerMethodDefinition;
+import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.StatusProto;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
+import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.DescribeGroupResponse;
+import io.taffrail.api.v1.GroupKind;
+import io.taffrail.api.v1.GroupMember;
+import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.api.v1.GroupServiceGrpc.GroupServiceFutureStub;
+import io.taffrail.api.v1.GroupState;
+import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
+import io.taffrail.api.v1.LeaseGroupRequest;
+import io.taffrail.api.v1.LeaseGroupResponse;
+import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.api.v1.OwnedPartitions;
 import io.taffrail.api.v1.Position;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
 import io.taffrail.broker.forward.Forwarding;
@@ -45,6 +61,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.io.IOException;
@@ -53,6 +70,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -61,9 +79,11 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -84,6 +104,7 @@ class GroupServiceTest {
     private final ScheduledExecutorService thread = Executors.newScheduledThreadPool(1);
     private final PeerChannels peers = new PeerChannels(new NettyChannelFactory());
     private final FakeLogs logs = new FakeLogs();
+    private final List<Runnable> cleanUps = new ArrayList<>();
     private GroupService service;
     private GroupAccess groups;
     private FakePartitionLeader leader;
@@ -130,6 +151,7 @@ class GroupServiceTest {
 
     @AfterEach
     void stop() {
+        cleanUps.forEach(Runnable::run);
         thread.shutdownNow();
         peers.close();
         leader.close();
@@ -173,7 +195,11 @@ class GroupServiceTest {
                         UnknownFields.NONE);
         GroupEntry entry =
                 new GroupEntry(
-                        GroupEntry.CONSUMER, OptionalLong.empty(), List.of(), UnknownFields.NONE);
+                        GroupEntry.CONSUMER,
+                        OptionalLong.empty(),
+                        List.of(),
+                        Optional.empty(),
+                        UnknownFields.NONE);
         lead(
                 2,
                 new GroupRecord.OfGroup(GROUP, Optional.of(entry)),
@@ -492,22 +518,26 @@ class GroupServiceTest {
         assertThat(memory.admit(1, 2_000)).isPresent();
     }
 
-    /** Serves the coordinator on a port, and lets the test's clients call another broker. */
-    private Server forward() throws IOException {
+    private Server serve() throws IOException {
         var consume =
                 ServerMethodDefinition.create(
                         GroupServiceGrpc.getConsumeMethod(),
                         (call, headers) -> {
                             throw new AssertionError("Consume is not forwarded");
                         });
-        InetAddress here = InetAddress.getLoopbackAddress();
-        Server server =
-                NettyServerBuilder.forAddress(new InetSocketAddress(here, 0))
-                        .directExecutor()
-                        .addServices(service.definitions(consume))
-                        .build()
-                        .start();
-        HostPort address = new HostPort(here.getHostAddress(), server.getPort());
+        return NettyServerBuilder.forAddress(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
+                .directExecutor()
+                .addServices(service.definitions(consume))
+                .build()
+                .start();
+    }
+
+    /** Serves the coordinator on a port, and lets the test's clients call another broker. */
+    private Server forward() throws IOException {
+        Server server = serve();
+        HostPort address =
+                new HostPort(InetAddress.getLoopbackAddress().getHostAddress(), server.getPort());
         FakePartitions elsewhere = new FakePartitions();
         elsewhere.put(
                 GroupTopic.NAME,
@@ -547,5 +577,197 @@ class GroupServiceTest {
                 first.assigned(PARTITIONS).get(0).toBuilder().setTopic("x".repeat(256));
         assertThat(new Client(Membership.newBuilder().setMemberId("worker").addOwned(owned)).end())
                 .isEqualTo("INVALID_ARGUMENT");
+    }
+
+    /** Returns a client of the broker that the test calls. */
+    private GroupServiceFutureStub stub() throws IOException {
+
+        Server server = serve();
+        ManagedChannel channel =
+                NettyChannelBuilder.forAddress(server.getListenSockets().get(0))
+                        .usePlaintext()
+                        .build();
+        cleanUps.add(channel::shutdownNow);
+        cleanUps.add(server::shutdownNow);
+        return GroupServiceGrpc.newFutureStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
+    }
+
+    private void allowLeases() {
+        cluster.apply(new MetadataChange.FeatureLevelChanged(FeatureLevel.GROUP_LEASES));
+    }
+
+    /** Returns a request with one member, which owns both partitions and some that do not exist. */
+    private static LeaseGroupRequest.Builder lease() {
+        LeaseGroupRequest.Builder request =
+                LeaseGroupRequest.newBuilder()
+                        .setGroupId(GROUP)
+                        .setHolder("gateway")
+                        .setProtocol("consumer");
+        request.addMembersBuilder()
+                .setMember(
+                        GroupMember.newBuilder()
+                                .setMemberId("m")
+                                .setClientId("app")
+                                .setAddress("10.0.0.9:1")
+                                .setConnected(true))
+                .addOwned(
+                        OwnedPartitions.newBuilder()
+                                .setTopic(TOPIC)
+                                .addAllPartitions(List.of(0, 1, PARTITIONS, -1)))
+                .addOwned(OwnedPartitions.newBuilder().setTopic("absent").addPartitions(0));
+        return request;
+    }
+
+    private static CommitRequest rewind(long lease, long offset) {
+        return commitWithEpoch(GroupPosition.newBuilder().setTopic(TOPIC).build(), offset)
+                .toBuilder()
+                .setAllowRewind(true)
+                .setLease(lease)
+                .build();
+    }
+
+    private static DescribeGroupResponse describe(GroupServiceFutureStub stub, boolean skipLag)
+            throws Exception {
+        return stub.describeGroup(
+                        DescribeGroupRequest.newBuilder()
+                                .setGroupId(GROUP)
+                                .setSkipLag(skipLag)
+                                .build())
+                .get();
+    }
+
+    private static String refusal(Future<?> answer) {
+        return StatusTranslator.reason(StatusProto.fromThrowable(catchThrowable(answer::get)));
+    }
+
+    @Test
+    void aLeasedGroupShowsWhatItsHolderReports() throws Exception {
+        allowLeases();
+        cleanUps.add(forward()::shutdownNow);
+        GroupServiceFutureStub stub = stub();
+        LeaseGroupResponse lease = stub.leaseGroup(lease().build()).get();
+        assertThat(lease.getTimeoutMs()).isEqualTo(6_000);
+        GroupSummary summary =
+                GroupSummary.newBuilder()
+                        .setGroupId(GROUP)
+                        .setKind(GroupKind.GROUP_KIND_LEASED)
+                        .setState(GroupState.GROUP_STATE_STABLE)
+                        .setMemberCount(1)
+                        .setLeaseHolder("gateway")
+                        .setLeaseProtocol("consumer")
+                        .build();
+
+        assertThat(stub.commit(rewind(lease.getLease(), 9)).get().getResults(0).getCode()).isZero();
+        assertThat(stub.commit(rewind(lease.getLease(), 4)).get().getResults(0).getCode()).isZero();
+
+        DescribeGroupResponse described = describe(stub, false);
+
+        assertThat(described.getGroup()).isEqualTo(summary);
+        assertThat(described.getMembersList()).containsExactly(lease().getMembers(0).getMember());
+        assertThat(described.getPartitionsList())
+                .extracting(GroupPartition::getMemberId)
+                .containsExactly("m", "m");
+        assertThat(described.getPartitions(0).getLagRecords()).isEqualTo(6);
+        assertThat(described.getPartitions(1).getPosition().hasPosition()).isFalse();
+        assertThat(describe(stub, true).getPartitions(0))
+                .isEqualTo(
+                        described.getPartitions(0).toBuilder()
+                                .clearLagRecords()
+                                .clearLagTime()
+                                .build());
+
+        var unused =
+                stub.leaseGroup(lease().setLease(lease.getLease()).setRelease(true).build()).get();
+        described = describe(stub, true);
+        assertThat(described.getGroup().getKind()).isEqualTo(GroupKind.GROUP_KIND_CONSUMER);
+        assertThat(described.getMembersList()).isEmpty();
+        assertThat(described.getPartitionsList())
+                .extracting(GroupPartition::getMemberId)
+                .containsExactly("");
+        assertThat(used("members")).isZero();
+    }
+
+    @Test
+    void aLeaseIsAnsweredOnceCommittedAndSurvivesAFailover() throws Exception {
+        allowLeases();
+        GroupServiceFutureStub stub = stub();
+        leader.holdCommits();
+        var taken = stub.leaseGroup(lease().build());
+        Eventually.until("the lease is written", () -> leader.logEndOffset() > 0);
+        assertThatThrownBy(() -> taken.get(50, TimeUnit.MILLISECONDS))
+                .isInstanceOf(TimeoutException.class);
+        leader.releaseCommits();
+        LeaseGroupResponse lease = taken.get();
+
+        leader.end(LogFailure.of(LogError.RECONNECT, "another broker leads"));
+        leader.close();
+        lead(2);
+
+        assertThat(describe(stub, true).getGroup().getState())
+                .isEqualTo(GroupState.GROUP_STATE_REBALANCING);
+        assertThat(refusal(stub.leaseGroup(lease().setHolder("other").build())))
+                .isEqualTo("MEMBER_EXISTS");
+        assertThat(stub.leaseGroup(lease().setLease(lease.getLease()).build()).get())
+                .isEqualTo(lease);
+        assertThat(leader.logEndOffset()).isEqualTo(1);
+    }
+
+    @Test
+    void aLeaseEndsOnAnOtherwiseIdleCoordinator() throws Exception {
+        allowLeases();
+        GroupServiceFutureStub stub = stub();
+        long lease = stub.leaseGroup(lease().build()).get().getLease();
+
+        Eventually.until("the end is written", () -> leader.logEndOffset() == 2);
+
+        assertThat(refusal(stub.leaseGroup(lease().setLease(lease).build())))
+                .isEqualTo("GRANT_LOST");
+    }
+
+    @Test
+    void leasesAndRewindsNeedTheirFeatureLevel() throws Exception {
+        cluster.apply(new MetadataChange.FeatureLevelChanged(FeatureLevel.GROUP_LEASES - 1));
+        GroupServiceFutureStub stub = stub();
+
+        assertThat(
+                        List.of(
+                                refusal(stub.leaseGroup(lease().build())),
+                                refusal(stub.commit(rewind(0, 1))),
+                                refusal(
+                                        stub.commit(
+                                                rewind(7, 1).toBuilder()
+                                                        .setAllowRewind(false)
+                                                        .build()))))
+                .containsOnly("FEATURE_LEVEL_TOO_LOW");
+    }
+
+    @Test
+    void invalidLeasesAndRewindsAreRefused() throws Exception {
+        allowLeases();
+        GroupServiceFutureStub stub = stub();
+        LeasedMember member = lease().getMembers(0);
+        LeasedMember.Builder longLabel = member.toBuilder();
+        longLabel.getMemberBuilder().setClientId("x".repeat(1_025));
+        CommitRequest.Builder withGrant = rewind(0, 1).toBuilder();
+        withGrant
+                .getPositionsBuilder(0)
+                .setTopicId(SampleCluster.topicId(TOPIC).toString())
+                .setGrant(1);
+
+        assertThat(
+                        Stream.of(
+                                        lease().setHolder(""),
+                                        lease().setHolder("a\nb"),
+                                        lease().setHolder("x".repeat(256)),
+                                        lease().setProtocol("x".repeat(256)),
+                                        lease().setLease(-1),
+                                        lease().setRelease(true),
+                                        lease().addMembers(LeasedMember.getDefaultInstance()),
+                                        lease().addMembers(longLabel),
+                                        lease().addAllMembers(Collections.nCopies(10_000, member)))
+                                .map(request -> refusal(stub.leaseGroup(request.build()))))
+                .containsOnly("INVALID_ARGUMENT");
+        assertThat(refusal(stub.commit(withGrant.build()))).isEqualTo("INVALID_ARGUMENT");
+        assertThat(leader.logEndOffset()).isZero();
     }
 }

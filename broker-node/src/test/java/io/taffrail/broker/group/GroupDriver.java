@@ -241,9 +241,21 @@ final class GroupDriver {
         assertThat(state.memberBytes())
                 .isEqualTo(
                         state.rosters().values().stream()
-                                .flatMap(roster -> roster.all().stream())
-                                .mapToLong(member -> Sizes.ofMember(member.terms()))
-                                .sum());
+                                        .flatMap(roster -> roster.all().stream())
+                                        .mapToLong(member -> Sizes.ofMember(member.terms()))
+                                        .sum()
+                                + state.renewals().values().stream()
+                                        .mapToLong(renewal -> Sizes.ofLease(renewal.report()))
+                                        .sum());
+        assertThat(state.renewals().keySet())
+                .containsExactlyInAnyOrderElementsOf(
+                        state.table().groupIds().stream()
+                                .filter(
+                                        id ->
+                                                state.group(id)
+                                                        .flatMap(GroupEntry::lease)
+                                                        .isPresent())
+                                .toList());
         Decision decision = last;
         decision.messages().forEach(this::deliver);
         openQueries.addAll(decision.queries());

@@ -122,7 +122,11 @@ class GroupFailoverTest {
                         GROUP,
                         Optional.of(
                                 new GroupEntry(
-                                        9, OptionalLong.empty(), List.of(), UnknownFields.NONE))));
+                                        9,
+                                        OptionalLong.empty(),
+                                        List.of(),
+                                        Optional.empty(),
+                                        UnknownFields.NONE))));
         group.failOver();
         assertThat(group.join("~m", "orders").endedBecause.orElseThrow().error())
                 .isEqualTo(LogError.WRONG_GROUP_KIND);

@@ -24,7 +24,7 @@ class GroupsPageTest {
 
     @Test
     void everyRuleHasATest() {
-        List<String> rules = IntStream.rangeClosed(1, 18).mapToObj(number -> "G" + number).toList();
+        List<String> rules = IntStream.rangeClosed(1, 19).mapToObj(number -> "G" + number).toList();
         List<MatchResult> rows = ROW.matcher(page).results().toList();
         assertThat(RULE.matcher(page).results().map(rule -> rule.group(1)))
                 .containsExactlyElementsOf(rules);

@@ -52,6 +52,9 @@ public final class FeatureLevel {
      */
     public static final int UNDERSCORE_NAMES = 3;
 
+    /** Level with leases of groups, and with commits that move a position back (G8, G19). */
+    public static final int GROUP_LEASES = 3;
+
     /** Highest level that this software supports. */
     public static final int MAX = 3;
 

@@ -24,6 +24,7 @@ final class BuggyCoordinator {
                 ? new CoordinatorState(
                         state.table(),
                         state.rosters(),
+                        state.renewals(),
                         state.memberBytes(),
                         state.seats(),
                         state.metadata(),
@@ -89,6 +90,7 @@ final class BuggyCoordinator {
                 return new CoordinatorState(
                         state.table(),
                         state.rosters().plus(opened.groupId(), roster.with(gone)),
+                        state.renewals(),
                         state.memberBytes(),
                         state.seats(),
                         state.metadata(),
@@ -228,6 +230,7 @@ final class BuggyCoordinator {
                 new CoordinatorState(
                         table,
                         state.rosters(),
+                        state.renewals(),
                         state.memberBytes(),
                         state.seats(),
                         state.metadata(),

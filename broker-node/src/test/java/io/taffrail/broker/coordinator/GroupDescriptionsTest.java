@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.GroupSummary;
+import io.taffrail.api.v1.ListGroupsRequest;
+import io.taffrail.broker.group.Coordinator;
+import io.taffrail.broker.group.CoordinatorState;
+import io.taffrail.broker.group.Event;
+import io.taffrail.broker.group.GroupLimits;
+import io.taffrail.broker.group.GroupTable;
+import io.taffrail.broker.group.GroupTimeouts;
+import io.taffrail.broker.group.LeaseReport;
+import io.taffrail.broker.group.Moment;
+import io.taffrail.broker.group.Room;
+import io.taffrail.broker.testing.SampleCluster;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.cluster.MetadataImage;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+
+/** Tests of how the reported partitions of a leased group are filtered and paged (G19). */
+class GroupDescriptionsTest {
+    private static final List<NamePattern> ALL = List.of(NamePattern.parse("*"));
+
+    private final CoordinatorState state = leased();
+
+    private static CoordinatorState leased() {
+        MetadataImage image =
+                SampleCluster.withTopic(
+                        SampleCluster.withTopic(SampleCluster.withBrokers(1), "orders", 2, 1),
+                        "salaries",
+                        1,
+                        1);
+        Moment now = new Moment(0, 0, OptionalLong.empty());
+        var owned =
+                List.of(
+                        new LeaseReport.Owned("orders", List.of(1, 0)),
+                        new LeaseReport.Owned("salaries", List.of(0)));
+        var report =
+                new LeaseReport(
+                        "consumer",
+                        false,
+                        1,
+                        List.of(new LeaseReport.Reported("m", "", "", true, owned)));
+        return Coordinator.decide(
+                        CoordinatorState.begin(
+                                GroupTable.EMPTY, 1, image, now, GroupTimeouts.DEFAULT),
+                        List.of(new Event.Lease("billing", "gateway", 0, false, report)),
+                        now,
+                        GroupTimeouts.DEFAULT,
+                        new Room(new GroupLimits(1 << 20), 0, 0))
+                .next();
+    }
+
+    @Test
+    void pagesHaveOnlyTheTopicsThatTheCallerMaySee() {
+        List<NamePattern> orders = List.of(NamePattern.parse("orders"));
+        var request = DescribeGroupRequest.newBuilder().setGroupId("billing").setPageSize(1);
+
+        var first = GroupDescriptions.describe(state, request.build(), orders);
+        var second =
+                GroupDescriptions.describe(
+                        state, request.setPageToken(first.getNextPageToken()).build(), orders);
+
+        assertThat(first.getPartitions(0).getPosition().getPartition()).isZero();
+        assertThat(second.getPartitions(0).getPosition().getPartition()).isEqualTo(1);
+        assertThat(second.getMembersList()).isEmpty();
+        assertThat(second.getNextPageToken()).isEmpty();
+    }
+
+    @Test
+    void aListHasTheGroupsWhoseMembersOwnTheTopic() {
+        var request = ListGroupsRequest.newBuilder();
+
+        assertThat(
+                        GroupDescriptions.list(state, request.setTopic("orders").build(), ALL)
+                                .getGroupsList())
+                .extracting(GroupSummary::getLeaseHolder)
+                .containsExactly("gateway");
+        assertThat(
+                        GroupDescriptions.list(state, request.setTopic("other").build(), ALL)
+                                .getGroupsList())
+                .isEmpty();
+    }
+}
