@@ -25,6 +25,7 @@
   </div>
   <div id="figures" hx-swap-oob="true">
     @if(!group.missingTopics().isEmpty())<p class="note warn">Members wait for topics that do not exist: ${name(String.join(", ", group.missingTopics()))}</p>@endif
+    @if(view.isLeased())<p class="note">Leased to ${name(group.group().leaseHolder())}${group.group().leaseProtocol().isEmpty() ? "" : " (protocol " + name(group.group().leaseProtocol()) + ")"}, which keeps the members. Stop them before you reset or delete the group.</p>@endif
     <dl class="stats">
       <div><dt>State</dt><dd>@template.part.groupState(state = group.group().state())</dd></div>
       @template.part.stat(label = "Members", value = count(group.group().memberCount()))
@@ -46,7 +47,7 @@
           <td>${name(member.clientId())}</td><td>${name(member.address())}</td><td class="wrap">${view.partitionsOf(member)}</td>
         </tr>
       @else
-        <tr><td class="empty" colspan="5">The group has no members, so nothing reads for it. Its positions are kept.</td></tr>
+        <tr><td class="empty" colspan="5">${view.isLeased() ? "No members are known. The holder of the lease reports them." : "The group has no members, so nothing reads for it. Its positions are kept."}</td></tr>
       @endfor
       </tbody>
     </table></div>
@@ -64,7 +65,7 @@
         <tr>
           <th scope="row"><a href="${link("/topic", "topic", at.topic())}">${at.topic()}</a></th>
           <td class="num">${at.partition()}</td>
-          <td class="num"><a href="${link("/records", "topic", at.topic(), "partition", at.partition(), "from", "offset", "offset", progress.offset())}">${count(progress.offset())}</a></td>
+          <td class="num">@if(progress.hasOffset())<a href="${link("/records", "topic", at.topic(), "partition", at.partition(), "from", "offset", "offset", progress.offset())}">${count(progress.offset())}</a>@else${UNKNOWN}@endif</td>
           <td class="num">${count(progress.lagRecords())}</td>
           <td class="num">${progress.lagTime().map(known -> duration(known)).orElse(UNKNOWN)}</td>
           <td>${progress.commitTime().map(known -> time(known)).orElse(UNKNOWN)}</td>

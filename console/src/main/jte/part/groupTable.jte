@@ -1,5 +1,6 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
 @import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.admin.GroupKind
 @import io.taffrail.client.admin.GroupLag
 @import io.taffrail.console.live.LagTrends
 @import io.taffrail.console.pages.Frame
@@ -27,7 +28,7 @@
       !{String id = lag.group().groupId(); boolean known = lag.unknownPartitionCount() < lag.partitionCount(); String sign = lag.unknownPartitionCount() > 0 ? "≥ " : "";}
       <tr>
         <th scope="row"><a href="${link("/group", "group", id)}">${name(id)}</a></th>
-        <td>@template.part.groupState(state = lag.group().state())</td>
+        <td>@template.part.groupState(state = lag.group().state())@if(lag.group().kind() == GroupKind.LEASED) <span class="badge" title="Leased to ${name(lag.group().leaseHolder())}">leased</span>@endif</td>
         <td class="num">${count(lag.group().memberCount())}</td>
         <td class="num">${count(lag.partitionCount())}</td>
         <td class="num">${known ? sign + count(lag.lagRecords()) : UNKNOWN}</td>

@@ -3,6 +3,7 @@ package io.taffrail.cli.group;
 
 import io.taffrail.cli.Table;
 import io.taffrail.client.admin.GroupDescription;
+import io.taffrail.client.admin.GroupKind;
 import io.taffrail.client.admin.GroupMember;
 import io.taffrail.client.admin.GroupProgress;
 import io.taffrail.client.admin.GroupSummary;
@@ -11,9 +12,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Function;
 
 /** Tables about consumer groups. */
 final class GroupTables {
@@ -21,16 +25,61 @@ final class GroupTables {
 
     private GroupTables() {}
 
-    static String state(GroupSummary group) {
+    private static String state(GroupSummary group) {
         return group.state().name().toLowerCase(Locale.ROOT);
+    }
+
+    /**
+     * Returns a table with a row for each item. Its last column shows the holder of a lease, if any
+     * of the groups is leased.
+     */
+    static <T> Table list(
+            List<T> items,
+            Function<T, GroupSummary> group,
+            List<String> moreHeadings,
+            Function<T, List<Object>> moreCells) {
+        boolean anyLeased = items.stream().map(group).anyMatch(GroupTables::isLeased);
+        List<String> headings = new ArrayList<>(List.of("GROUP", "STATE", "MEMBERS"));
+        headings.addAll(moreHeadings);
+        if (anyLeased) {
+            headings.add("LEASED TO");
+        }
+        Table table = new Table(headings.toArray(String[]::new));
+        for (T item : items) {
+            GroupSummary summary = group.apply(item);
+            List<Object> cells =
+                    new ArrayList<>(
+                            List.of(summary.groupId(), state(summary), summary.memberCount()));
+            cells.addAll(moreCells.apply(item));
+            if (anyLeased) {
+                cells.add(summary.leaseHolder());
+            }
+            table.row(cells.toArray());
+        }
+        return table;
+    }
+
+    private static boolean isLeased(GroupSummary group) {
+        return group.kind() == GroupKind.LEASED;
+    }
+
+    private static String lease(GroupSummary group) {
+        String protocol =
+                group.leaseProtocol().isEmpty() ? "" : " (protocol " + group.leaseProtocol() + ")";
+        return isLeased(group)
+                ? PlainText.line(", leased to " + group.leaseHolder() + protocol)
+                : "";
     }
 
     static void write(GroupDescription described, OutputStream out) throws IOException {
         GroupSummary group = described.group();
         String first =
-                "group %s: %s, %d members%n%n"
+                "group %s: %s, %d members%s%n%n"
                         .formatted(
-                                PlainText.line(group.groupId()), state(group), group.memberCount());
+                                PlainText.line(group.groupId()),
+                                state(group),
+                                group.memberCount(),
+                                lease(group));
         out.write(first.getBytes(StandardCharsets.UTF_8));
         if (!described.missingTopics().isEmpty()) {
             String names = PlainText.line(String.join(", ", described.missingTopics()));
@@ -52,12 +101,13 @@ final class GroupTables {
         }
         Table partitions = new Table("TOPIC", "PARTITION", "OFFSET", "LAG", "LAG TIME", "OWNER");
         for (GroupProgress partition : described.partitions()) {
+            boolean uncommitted = isLeased(group) && !partition.hasOffset();
             partitions.row(
                     partition.partition().topic(),
                     partition.partition().partition(),
-                    partition.offset(),
-                    records(partition.lagRecords()),
-                    time(partition.lagTime()),
+                    uncommitted ? "" : partition.offset(),
+                    uncommitted ? "" : records(partition.lagRecords()),
+                    uncommitted ? "" : time(partition.lagTime()),
                     partition.memberId());
         }
         partitions.writeTo(out);

@@ -4,7 +4,6 @@ package io.taffrail.cli.group;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.admin.GroupLag;
@@ -60,11 +59,8 @@ final class ListCommand implements Callable<Integer> {
             ProtoJson.print(streams.out(), groups);
             return ExitCode.OK;
         }
-        Table table = new Table("GROUP", "STATE", "MEMBERS");
-        for (GroupSummary group : Reply.values(groups)) {
-            table.row(group.groupId(), GroupTables.state(group), group.memberCount());
-        }
-        table.writeTo(streams.out());
+        GroupTables.list(Reply.values(groups), group -> group, List.of(), group -> List.of())
+                .writeTo(streams.out());
         return ExitCode.OK;
     }
 
@@ -73,18 +69,19 @@ final class ListCommand implements Callable<Integer> {
             ProtoJson.print(streams.out(), groups);
             return;
         }
-        Table table =
-                new Table("GROUP", "STATE", "MEMBERS", "PARTITIONS", "UNKNOWN", "LAG", "LAG TIME");
-        for (GroupLag each : Reply.values(groups)) {
-            table.row(
-                    each.group().groupId(),
-                    GroupTables.state(each.group()),
-                    each.group().memberCount(),
-                    each.partitionCount(),
-                    each.unknownPartitionCount(),
-                    each.lagRecords(),
-                    GroupTables.time(Optional.of(each.lagTime())));
-        }
-        table.writeTo(streams.out());
+        GroupTables.list(
+                        Reply.values(groups),
+                        GroupLag::group,
+                        List.of("PARTITIONS", "UNKNOWN", "LAG", "LAG TIME"),
+                        ListCommand::cells)
+                .writeTo(streams.out());
+    }
+
+    private static List<Object> cells(GroupLag lag) {
+        return List.of(
+                lag.partitionCount(),
+                lag.unknownPartitionCount(),
+                lag.lagRecords(),
+                GroupTables.time(Optional.of(lag.lagTime())));
     }
 }

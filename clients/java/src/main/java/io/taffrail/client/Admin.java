@@ -264,7 +264,8 @@ public interface Admin {
     /**
      * Sets the committed positions of a consumer group, forwards or backwards. Running members
      * continue at the new positions. A failure in one partition does not affect the others. A reset
-     * that names a topic creates an unknown group; other resets fail with UNKNOWN_GROUP.
+     * that names a topic creates an unknown group; other resets fail with UNKNOWN_GROUP. Fails with
+     * GROUP_NOT_EMPTY while the group is leased.
      */
     default CompletableFuture<List<ResetPosition>> resetGroup(GroupReset reset) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
@@ -272,7 +273,7 @@ public interface Admin {
 
     /**
      * Deletes a consumer group with its committed positions. Fails with GROUP_NOT_EMPTY while it
-     * has members, and with UNKNOWN_GROUP.
+     * has members or is leased, and with UNKNOWN_GROUP.
      */
     default CompletableFuture<Void> deleteGroup(String groupId) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());

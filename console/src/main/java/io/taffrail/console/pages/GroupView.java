@@ -3,6 +3,7 @@ package io.taffrail.console.pages;
 
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.GroupDescription;
+import io.taffrail.client.admin.GroupKind;
 import io.taffrail.client.admin.GroupMember;
 import io.taffrail.client.admin.GroupProgress;
 import java.time.Duration;
@@ -38,6 +39,10 @@ public record GroupView(GroupDescription described) {
         return described.partitions().stream().allMatch(each -> each.lagRecords().isPresent())
                 ? figure
                 : "≥ " + figure;
+    }
+
+    public boolean isLeased() {
+        return described.group().kind() == GroupKind.LEASED;
     }
 
     public List<String> topics() {

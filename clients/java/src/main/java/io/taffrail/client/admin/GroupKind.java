@@ -6,5 +6,7 @@ public enum GroupKind {
     /** A kind that is newer than this client. */
     UNKNOWN,
     /** Each partition has one owner at a time. */
-    CONSUMER
+    CONSUMER,
+    /** Another program, such as the Kafka gateway, keeps the members and assigns the partitions. */
+    LEASED
 }

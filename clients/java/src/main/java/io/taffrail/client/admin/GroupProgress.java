@@ -20,6 +20,9 @@ import java.util.OptionalLong;
  * @param lagTime age of the first uncommitted record, or zero if there is none; empty if the leader
  *     did not answer
  * @param commitTime time of the last commit that changed the position
+ * @param hasOffset false if the group has no position yet, because its start is not known or
+ *     because the owner in a leased group has not committed. Then {@code offset} is 0, and the lag
+ *     is empty
  */
 public record GroupProgress(
         PartitionRef partition,
@@ -29,4 +32,27 @@ public record GroupProgress(
         String memberId,
         OptionalLong lagRecords,
         Optional<Duration> lagTime,
-        Optional<Instant> commitTime) {}
+        Optional<Instant> commitTime,
+        boolean hasOffset) {
+    /** Creates the progress in a partition that has a position. */
+    public GroupProgress(
+            PartitionRef partition,
+            long offset,
+            OptionalInt leaderEpoch,
+            String metadata,
+            String memberId,
+            OptionalLong lagRecords,
+            Optional<Duration> lagTime,
+            Optional<Instant> commitTime) {
+        this(
+                partition,
+                offset,
+                leaderEpoch,
+                metadata,
+                memberId,
+                lagRecords,
+                lagTime,
+                commitTime,
+                true);
+    }
+}

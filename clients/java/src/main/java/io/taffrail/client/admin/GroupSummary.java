@@ -5,5 +5,18 @@ package io.taffrail.client.admin;
  * Summary of a consumer group.
  *
  * @param memberCount number of members, including those that are disconnected and may return
+ * @param leaseHolder name of the program that has leased the group, or empty
+ * @param leaseProtocol label of that program for the way in which the members cooperate, or empty
  */
-public record GroupSummary(String groupId, GroupKind kind, GroupState state, int memberCount) {}
+public record GroupSummary(
+        String groupId,
+        GroupKind kind,
+        GroupState state,
+        int memberCount,
+        String leaseHolder,
+        String leaseProtocol) {
+    /** Creates the summary of a group without a lease. */
+    public GroupSummary(String groupId, GroupKind kind, GroupState state, int memberCount) {
+        this(groupId, kind, state, memberCount, "", "");
+    }
+}

@@ -106,10 +106,18 @@ public final class GroupCalls {
                     case GROUP_STATE_UNSPECIFIED, UNRECOGNIZED -> GroupState.UNKNOWN;
                 };
         GroupKind kind =
-                group.getKind() == io.taffrail.api.v1.GroupKind.GROUP_KIND_CONSUMER
-                        ? GroupKind.CONSUMER
-                        : GroupKind.UNKNOWN;
-        return new GroupSummary(group.getGroupId(), kind, state, group.getMemberCount());
+                switch (group.getKind()) {
+                    case GROUP_KIND_CONSUMER -> GroupKind.CONSUMER;
+                    case GROUP_KIND_LEASED -> GroupKind.LEASED;
+                    case GROUP_KIND_UNSPECIFIED, UNRECOGNIZED -> GroupKind.UNKNOWN;
+                };
+        return new GroupSummary(
+                group.getGroupId(),
+                kind,
+                state,
+                group.getMemberCount(),
+                group.getLeaseHolder(),
+                group.getLeaseProtocol());
     }
 
     public CompletableFuture<Reply<GroupDescription>> describe(String groupId) {
@@ -173,7 +181,8 @@ public final class GroupCalls {
                                 Instant.ofEpochSecond(
                                         partition.getCommitTime().getSeconds(),
                                         partition.getCommitTime().getNanos()))
-                        : Optional.empty());
+                        : Optional.empty(),
+                position.hasPosition());
     }
 
     private static PartitionRef ref(GroupPosition position) {
