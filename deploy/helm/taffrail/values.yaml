@@ -106,7 +106,8 @@ exposeWithoutTls: false
 # Unless TLS is enforced, every program that reaches port 9650 can read, write and delete all data.
 networkPolicy:
   enabled: true
-  # Sources that may connect to the API (9650), as in a NetworkPolicy. Default: all pods of the release's namespace.
+  # Sources that may connect to the API (9650) and to Kafka gateways (9092), as in a NetworkPolicy. Default: all pods of the
+  # release's namespace.
   clients: []
   # Sources that may read metrics (9652). Default: every source.
   metrics: []
@@ -129,6 +130,17 @@ console:
   tlsSecret: "" # Secret with tls.crt and tls.key for its pages. It then has a Service, and users sign in with their tokens
   hosts: [] # names under which browsers reach it, beside those of that Service
   resources: {} # default: 100m of CPU, 512Mi of memory, at most 1Gi
+
+# Gateways for Kafka's clients inside of Kubernetes (docs/kafka.md). Without tlsSecret, every program that reaches port 9092 can
+# read, write and delete all data, and the nodes must not enforce TLS. networkPolicy.clients and topologySpread apply to them too.
+kafkaGateway:
+  enabled: false
+  replicas: 2
+  autoCreateTopics: false
+  # Secret with tls.crt and tls.key of the gateways, never that of a node: see "Kafka gateway" in docs/kubernetes.md. Clients
+  # then use SASL_SSL with their tokens.
+  tlsSecret: ""
+  resources: {} # default: 250m of CPU, 1Gi of memory. The heap is 40 % of the memory limit, which must be at least 640Mi
 
 # ConfigMap with the dashboard, for the sidecar of Grafana.
 dashboard:

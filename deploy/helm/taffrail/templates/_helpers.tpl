@@ -140,6 +140,11 @@ tolerations:
 {{- end }}
 {{- end }}
 
+{{/* Sources that the NetworkPolicies admit as clients. */}}
+{{- define "taffrail.clients" -}}
+{{ .Values.networkPolicy.clients | default (list (dict "podSelector" dict)) | toYaml }}
+{{- end }}
+
 {{/* Name of the Secret with the nodes' certificate. Empty without TLS. */}}
 {{- define "taffrail.tlsSecret" -}}
 {{ .Values.tls.secret | default (empty (.Values.tls.issuer).name | ternary "" (printf "%s-tls" (include "taffrail.name" .))) }}

@@ -23,7 +23,7 @@ spec:
         - port: 9651
     # clients
     - from:
-        {{- .Values.networkPolicy.clients | default (list (dict "podSelector" dict)) | toYaml | nindent 8 }}
+        {{- include "taffrail.clients" . | nindent 8 }}
       ports:
         - port: 9650
     # metrics and health

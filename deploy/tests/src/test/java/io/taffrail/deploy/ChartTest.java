@@ -207,6 +207,7 @@ final class ChartTest {
                                 "exposeWithoutTls",
                                 "prometheusRule",
                                 "dashboard",
+                                "kafkaGateway",
                                 "fullnameOverride",
                                 "commonLabels",
                                 "serviceAccount",

@@ -153,7 +153,7 @@ final class ManifestRules {
                 .forEach(spec -> hasNoPrivileges(spec, account));
     }
 
-    private static void hasNoPrivileges(V1PodSpec spec, String account) {
+    static void hasNoPrivileges(V1PodSpec spec, String account) {
         assertThat(spec.getServiceAccountName()).isEqualTo(account);
         assertThat(spec.getAutomountServiceAccountToken()).isFalse();
         assertThat(spec.getSecurityContext().getRunAsNonRoot()).isTrue();
