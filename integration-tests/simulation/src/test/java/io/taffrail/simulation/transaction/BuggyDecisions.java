@@ -163,6 +163,7 @@ final class BuggyDecisions {
         return new CoordinatorState(
                 table,
                 state.rosters(),
+                state.renewals(),
                 state.memberBytes(),
                 state.seats(),
                 state.metadata(),
