@@ -78,6 +78,7 @@ type GroupKind int32
 const (
 	GroupKind_GROUP_KIND_UNSPECIFIED GroupKind = 0
 	GroupKind_GROUP_KIND_CONSUMER    GroupKind = 1
+	GroupKind_GROUP_KIND_LEASED      GroupKind = 2
 )
 
 // Enum value maps for GroupKind.
@@ -85,10 +86,12 @@ var (
 	GroupKind_name = map[int32]string{
 		0: "GROUP_KIND_UNSPECIFIED",
 		1: "GROUP_KIND_CONSUMER",
+		2: "GROUP_KIND_LEASED",
 	}
 	GroupKind_value = map[string]int32{
 		"GROUP_KIND_UNSPECIFIED": 0,
 		"GROUP_KIND_CONSUMER":    1,
+		"GROUP_KIND_LEASED":      2,
 	}
 )
 
@@ -1007,6 +1010,8 @@ type CommitRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	Positions     []*GroupPosition       `protobuf:"bytes,2,rep,name=positions,proto3" json:"positions,omitempty"`
+	AllowRewind   bool                   `protobuf:"varint,3,opt,name=allow_rewind,json=allowRewind,proto3" json:"allow_rewind,omitempty"`
+	Lease         int64                  `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1053,6 +1058,20 @@ func (x *CommitRequest) GetPositions() []*GroupPosition {
 		return x.Positions
 	}
 	return nil
+}
+
+func (x *CommitRequest) GetAllowRewind() bool {
+	if x != nil {
+		return x.AllowRewind
+	}
+	return false
+}
+
+func (x *CommitRequest) GetLease() int64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
 }
 
 type CommitResponse struct {
@@ -1242,6 +1261,8 @@ type GroupSummary struct {
 	State         GroupState             `protobuf:"varint,3,opt,name=state,proto3,enum=taffrail.v1.GroupState" json:"state,omitempty"`
 	MemberCount   int32                  `protobuf:"varint,4,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
 	Lag           *GroupLagSummary       `protobuf:"bytes,5,opt,name=lag,proto3" json:"lag,omitempty"`
+	LeaseHolder   string                 `protobuf:"bytes,6,opt,name=lease_holder,json=leaseHolder,proto3" json:"lease_holder,omitempty"`
+	LeaseProtocol string                 `protobuf:"bytes,7,opt,name=lease_protocol,json=leaseProtocol,proto3" json:"lease_protocol,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1309,6 +1330,20 @@ func (x *GroupSummary) GetLag() *GroupLagSummary {
 		return x.Lag
 	}
 	return nil
+}
+
+func (x *GroupSummary) GetLeaseHolder() string {
+	if x != nil {
+		return x.LeaseHolder
+	}
+	return ""
+}
+
+func (x *GroupSummary) GetLeaseProtocol() string {
+	if x != nil {
+		return x.LeaseProtocol
+	}
+	return ""
 }
 
 type GroupLagSummary struct {
@@ -1384,6 +1419,7 @@ type DescribeGroupRequest struct {
 	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	PageSize      int32                  `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	SkipLag       bool                   `protobuf:"varint,4,opt,name=skip_lag,json=skipLag,proto3" json:"skip_lag,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1437,6 +1473,13 @@ func (x *DescribeGroupRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *DescribeGroupRequest) GetSkipLag() bool {
+	if x != nil {
+		return x.SkipLag
+	}
+	return false
 }
 
 type DescribeGroupResponse struct {
@@ -1965,6 +2008,254 @@ func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
 	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{24}
 }
 
+type LeaseGroupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	Holder        string                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
+	Lease         int64                  `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
+	Release       bool                   `protobuf:"varint,4,opt,name=release,proto3" json:"release,omitempty"`
+	Protocol      string                 `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	Rebalancing   bool                   `protobuf:"varint,6,opt,name=rebalancing,proto3" json:"rebalancing,omitempty"`
+	Members       []*LeasedMember        `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaseGroupRequest) Reset() {
+	*x = LeaseGroupRequest{}
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaseGroupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaseGroupRequest) ProtoMessage() {}
+
+func (x *LeaseGroupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaseGroupRequest.ProtoReflect.Descriptor instead.
+func (*LeaseGroupRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *LeaseGroupRequest) GetGroupId() string {
+	if x != nil {
+		return x.GroupId
+	}
+	return ""
+}
+
+func (x *LeaseGroupRequest) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
+}
+
+func (x *LeaseGroupRequest) GetLease() int64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
+func (x *LeaseGroupRequest) GetRelease() bool {
+	if x != nil {
+		return x.Release
+	}
+	return false
+}
+
+func (x *LeaseGroupRequest) GetProtocol() string {
+	if x != nil {
+		return x.Protocol
+	}
+	return ""
+}
+
+func (x *LeaseGroupRequest) GetRebalancing() bool {
+	if x != nil {
+		return x.Rebalancing
+	}
+	return false
+}
+
+func (x *LeaseGroupRequest) GetMembers() []*LeasedMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+type LeasedMember struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Member        *GroupMember           `protobuf:"bytes,1,opt,name=member,proto3" json:"member,omitempty"`
+	Owned         []*OwnedPartitions     `protobuf:"bytes,2,rep,name=owned,proto3" json:"owned,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeasedMember) Reset() {
+	*x = LeasedMember{}
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeasedMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeasedMember) ProtoMessage() {}
+
+func (x *LeasedMember) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeasedMember.ProtoReflect.Descriptor instead.
+func (*LeasedMember) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *LeasedMember) GetMember() *GroupMember {
+	if x != nil {
+		return x.Member
+	}
+	return nil
+}
+
+func (x *LeasedMember) GetOwned() []*OwnedPartitions {
+	if x != nil {
+		return x.Owned
+	}
+	return nil
+}
+
+type OwnedPartitions struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Partitions    []int32                `protobuf:"varint,2,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OwnedPartitions) Reset() {
+	*x = OwnedPartitions{}
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OwnedPartitions) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OwnedPartitions) ProtoMessage() {}
+
+func (x *OwnedPartitions) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OwnedPartitions.ProtoReflect.Descriptor instead.
+func (*OwnedPartitions) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *OwnedPartitions) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *OwnedPartitions) GetPartitions() []int32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+type LeaseGroupResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Lease         int64                  `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
+	TimeoutMs     int32                  `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LeaseGroupResponse) Reset() {
+	*x = LeaseGroupResponse{}
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LeaseGroupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LeaseGroupResponse) ProtoMessage() {}
+
+func (x *LeaseGroupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LeaseGroupResponse.ProtoReflect.Descriptor instead.
+func (*LeaseGroupResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *LeaseGroupResponse) GetLease() int64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
+func (x *LeaseGroupResponse) GetTimeoutMs() int32 {
+	if x != nil {
+		return x.TimeoutMs
+	}
+	return 0
+}
+
 var File_taffrail_v1_group_service_proto protoreflect.FileDescriptor
 
 const file_taffrail_v1_group_service_proto_rawDesc = "" +
@@ -2046,10 +2337,12 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\abatches\x18\x0f \x03(\v2\x18.taffrail.v1.RecordBatchR\abatches\x128\n" +
 	"\tcommitted\x18\x10 \x03(\v2\x1a.taffrail.v1.GroupPositionR\tcommitted\x122\n" +
 	"\x06sought\x18\x11 \x03(\v2\x1a.taffrail.v1.GroupPositionR\x06soughtB\x12\n" +
-	"\x10_expected_offsetJ\x04\b\x06\x10\x0e\"d\n" +
+	"\x10_expected_offsetJ\x04\b\x06\x10\x0e\"\x9d\x01\n" +
 	"\rCommitRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x128\n" +
-	"\tpositions\x18\x02 \x03(\v2\x1a.taffrail.v1.GroupPositionR\tpositions\">\n" +
+	"\tpositions\x18\x02 \x03(\v2\x1a.taffrail.v1.GroupPositionR\tpositions\x12!\n" +
+	"\fallow_rewind\x18\x03 \x01(\bR\vallowRewind\x12\x14\n" +
+	"\x05lease\x18\x04 \x01(\x03R\x05lease\">\n" +
 	"\x0eCommitResponse\x12,\n" +
 	"\aresults\x18\x01 \x03(\v2\x12.google.rpc.StatusR\aresults\"\xae\x01\n" +
 	"\x11ListGroupsRequest\x12\x1b\n" +
@@ -2063,24 +2356,27 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x12ListGroupsResponse\x121\n" +
 	"\x06groups\x18\x01 \x03(\v2\x19.taffrail.v1.GroupSummaryR\x06groups\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x14\n" +
-	"\x05topic\x18\x03 \x01(\tR\x05topic\"\xd7\x01\n" +
+	"\x05topic\x18\x03 \x01(\tR\x05topic\"\xa1\x02\n" +
 	"\fGroupSummary\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12*\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x16.taffrail.v1.GroupKindR\x04kind\x12-\n" +
 	"\x05state\x18\x03 \x01(\x0e2\x17.taffrail.v1.GroupStateR\x05state\x12!\n" +
 	"\fmember_count\x18\x04 \x01(\x05R\vmemberCount\x12.\n" +
-	"\x03lag\x18\x05 \x01(\v2\x1c.taffrail.v1.GroupLagSummaryR\x03lag\"\xc9\x01\n" +
+	"\x03lag\x18\x05 \x01(\v2\x1c.taffrail.v1.GroupLagSummaryR\x03lag\x12!\n" +
+	"\flease_holder\x18\x06 \x01(\tR\vleaseHolder\x12%\n" +
+	"\x0elease_protocol\x18\a \x01(\tR\rleaseProtocol\"\xc9\x01\n" +
 	"\x0fGroupLagSummary\x12\x1f\n" +
 	"\vlag_records\x18\x01 \x01(\x03R\n" +
 	"lagRecords\x124\n" +
 	"\blag_time\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\alagTime\x12'\n" +
 	"\x0fpartition_count\x18\x03 \x01(\x05R\x0epartitionCount\x126\n" +
-	"\x17unknown_partition_count\x18\x04 \x01(\x05R\x15unknownPartitionCount\"m\n" +
+	"\x17unknown_partition_count\x18\x04 \x01(\x05R\x15unknownPartitionCount\"\x88\x01\n" +
 	"\x14DescribeGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x03 \x01(\tR\tpageToken\"\x88\x02\n" +
+	"page_token\x18\x03 \x01(\tR\tpageToken\x12\x19\n" +
+	"\bskip_lag\x18\x04 \x01(\bR\askipLag\"\x88\x02\n" +
 	"\x15DescribeGroupResponse\x12/\n" +
 	"\x05group\x18\x01 \x01(\v2\x19.taffrail.v1.GroupSummaryR\x05group\x122\n" +
 	"\amembers\x18\x02 \x03(\v2\x18.taffrail.v1.GroupMemberR\amembers\x12;\n" +
@@ -2122,20 +2418,41 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x12DeleteGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
-	"\x13DeleteGroupResponse*N\n" +
+	"\x13DeleteGroupResponse\"\xe9\x01\n" +
+	"\x11LeaseGroupRequest\x12\x19\n" +
+	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x16\n" +
+	"\x06holder\x18\x02 \x01(\tR\x06holder\x12\x14\n" +
+	"\x05lease\x18\x03 \x01(\x03R\x05lease\x12\x18\n" +
+	"\arelease\x18\x04 \x01(\bR\arelease\x12\x1a\n" +
+	"\bprotocol\x18\x05 \x01(\tR\bprotocol\x12 \n" +
+	"\vrebalancing\x18\x06 \x01(\bR\vrebalancing\x123\n" +
+	"\amembers\x18\a \x03(\v2\x19.taffrail.v1.LeasedMemberR\amembers\"t\n" +
+	"\fLeasedMember\x120\n" +
+	"\x06member\x18\x01 \x01(\v2\x18.taffrail.v1.GroupMemberR\x06member\x122\n" +
+	"\x05owned\x18\x02 \x03(\v2\x1c.taffrail.v1.OwnedPartitionsR\x05owned\"G\n" +
+	"\x0fOwnedPartitions\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x02 \x03(\x05R\n" +
+	"partitions\"I\n" +
+	"\x12LeaseGroupResponse\x12\x14\n" +
+	"\x05lease\x18\x01 \x01(\x03R\x05lease\x12\x1d\n" +
+	"\n" +
+	"timeout_ms\x18\x02 \x01(\x05R\ttimeoutMs*N\n" +
 	"\bAssignor\x12\x18\n" +
 	"\x14ASSIGNOR_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10ASSIGNOR_UNIFORM\x10\x01\x12\x12\n" +
-	"\x0eASSIGNOR_RANGE\x10\x02*@\n" +
+	"\x0eASSIGNOR_RANGE\x10\x02*W\n" +
 	"\tGroupKind\x12\x1a\n" +
 	"\x16GROUP_KIND_UNSPECIFIED\x10\x00\x12\x17\n" +
-	"\x13GROUP_KIND_CONSUMER\x10\x01*u\n" +
+	"\x13GROUP_KIND_CONSUMER\x10\x01\x12\x15\n" +
+	"\x11GROUP_KIND_LEASED\x10\x02*u\n" +
 	"\n" +
 	"GroupState\x12\x1b\n" +
 	"\x17GROUP_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11GROUP_STATE_EMPTY\x10\x01\x12\x1b\n" +
 	"\x17GROUP_STATE_REBALANCING\x10\x02\x12\x16\n" +
-	"\x12GROUP_STATE_STABLE\x10\x032\xb9\x04\n" +
+	"\x12GROUP_STATE_STABLE\x10\x032\x88\x05\n" +
 	"\fGroupService\x12H\n" +
 	"\aConsume\x12\x1b.taffrail.v1.ConsumeRequest\x1a\x1c.taffrail.v1.ConsumeResponse(\x010\x01\x12?\n" +
 	"\x04Join\x12\x18.taffrail.v1.JoinRequest\x1a\x19.taffrail.v1.JoinResponse(\x010\x01\x12A\n" +
@@ -2144,7 +2461,9 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"ListGroups\x12\x1e.taffrail.v1.ListGroupsRequest\x1a\x1f.taffrail.v1.ListGroupsResponse\x12V\n" +
 	"\rDescribeGroup\x12!.taffrail.v1.DescribeGroupRequest\x1a\".taffrail.v1.DescribeGroupResponse\x12b\n" +
 	"\x11ResetGroupOffsets\x12%.taffrail.v1.ResetGroupOffsetsRequest\x1a&.taffrail.v1.ResetGroupOffsetsResponse\x12P\n" +
-	"\vDeleteGroup\x12\x1f.taffrail.v1.DeleteGroupRequest\x1a .taffrail.v1.DeleteGroupResponseB_\n" +
+	"\vDeleteGroup\x12\x1f.taffrail.v1.DeleteGroupRequest\x1a .taffrail.v1.DeleteGroupResponse\x12M\n" +
+	"\n" +
+	"LeaseGroup\x12\x1e.taffrail.v1.LeaseGroupRequest\x1a\x1f.taffrail.v1.LeaseGroupResponseB_\n" +
 	"\x12io.taffrail.api.v1B\x11GroupServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\vTaffrail.V1b\x06proto3"
 
 var (
@@ -2160,7 +2479,7 @@ func file_taffrail_v1_group_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_group_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_taffrail_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 25)
+var file_taffrail_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
 var file_taffrail_v1_group_service_proto_goTypes = []any{
 	(Assignor)(0),                     // 0: taffrail.v1.Assignor
 	(GroupKind)(0),                    // 1: taffrail.v1.GroupKind
@@ -2190,19 +2509,23 @@ var file_taffrail_v1_group_service_proto_goTypes = []any{
 	(*ResetResult)(nil),               // 25: taffrail.v1.ResetResult
 	(*DeleteGroupRequest)(nil),        // 26: taffrail.v1.DeleteGroupRequest
 	(*DeleteGroupResponse)(nil),       // 27: taffrail.v1.DeleteGroupResponse
-	(*Position)(nil),                  // 28: taffrail.v1.Position
-	(*StartPosition)(nil),             // 29: taffrail.v1.StartPosition
-	(Delivery)(0),                     // 30: taffrail.v1.Delivery
-	(Compression)(0),                  // 31: taffrail.v1.Compression
-	(*ConsumedRecord)(nil),            // 32: taffrail.v1.ConsumedRecord
-	(*RecordBatch)(nil),               // 33: taffrail.v1.RecordBatch
-	(*status.Status)(nil),             // 34: google.rpc.Status
-	(*durationpb.Duration)(nil),       // 35: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),     // 36: google.protobuf.Timestamp
+	(*LeaseGroupRequest)(nil),         // 28: taffrail.v1.LeaseGroupRequest
+	(*LeasedMember)(nil),              // 29: taffrail.v1.LeasedMember
+	(*OwnedPartitions)(nil),           // 30: taffrail.v1.OwnedPartitions
+	(*LeaseGroupResponse)(nil),        // 31: taffrail.v1.LeaseGroupResponse
+	(*Position)(nil),                  // 32: taffrail.v1.Position
+	(*StartPosition)(nil),             // 33: taffrail.v1.StartPosition
+	(Delivery)(0),                     // 34: taffrail.v1.Delivery
+	(Compression)(0),                  // 35: taffrail.v1.Compression
+	(*ConsumedRecord)(nil),            // 36: taffrail.v1.ConsumedRecord
+	(*RecordBatch)(nil),               // 37: taffrail.v1.RecordBatch
+	(*status.Status)(nil),             // 38: google.rpc.Status
+	(*durationpb.Duration)(nil),       // 39: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),     // 40: google.protobuf.Timestamp
 }
 var file_taffrail_v1_group_service_proto_depIdxs = []int32{
-	28, // 0: taffrail.v1.GroupPosition.position:type_name -> taffrail.v1.Position
-	29, // 1: taffrail.v1.Membership.start:type_name -> taffrail.v1.StartPosition
+	32, // 0: taffrail.v1.GroupPosition.position:type_name -> taffrail.v1.Position
+	33, // 1: taffrail.v1.Membership.start:type_name -> taffrail.v1.StartPosition
 	0,  // 2: taffrail.v1.Membership.assignor:type_name -> taffrail.v1.Assignor
 	3,  // 3: taffrail.v1.Membership.owned:type_name -> taffrail.v1.GroupPosition
 	4,  // 4: taffrail.v1.JoinRequest.open:type_name -> taffrail.v1.Membership
@@ -2219,55 +2542,60 @@ var file_taffrail_v1_group_service_proto_depIdxs = []int32{
 	3,  // 15: taffrail.v1.ConsumeRequest.resumed:type_name -> taffrail.v1.GroupPosition
 	3,  // 16: taffrail.v1.ConsumeRequest.seek:type_name -> taffrail.v1.GroupPosition
 	3,  // 17: taffrail.v1.ConsumeRequest.consumed:type_name -> taffrail.v1.GroupPosition
-	29, // 18: taffrail.v1.TopicReader.start:type_name -> taffrail.v1.StartPosition
+	33, // 18: taffrail.v1.TopicReader.start:type_name -> taffrail.v1.StartPosition
 	3,  // 19: taffrail.v1.TopicReader.positions:type_name -> taffrail.v1.GroupPosition
 	4,  // 20: taffrail.v1.ConsumeOpen.membership:type_name -> taffrail.v1.Membership
-	30, // 21: taffrail.v1.ConsumeOpen.delivery:type_name -> taffrail.v1.Delivery
-	31, // 22: taffrail.v1.ConsumeOpen.accept_compression:type_name -> taffrail.v1.Compression
+	34, // 21: taffrail.v1.ConsumeOpen.delivery:type_name -> taffrail.v1.Delivery
+	35, // 22: taffrail.v1.ConsumeOpen.accept_compression:type_name -> taffrail.v1.Compression
 	10, // 23: taffrail.v1.ConsumeOpen.reader:type_name -> taffrail.v1.TopicReader
 	3,  // 24: taffrail.v1.ConsumeResponse.next:type_name -> taffrail.v1.GroupPosition
 	7,  // 25: taffrail.v1.ConsumeResponse.joined:type_name -> taffrail.v1.Joined
 	8,  // 26: taffrail.v1.ConsumeResponse.changes:type_name -> taffrail.v1.AssignmentChanges
-	32, // 27: taffrail.v1.ConsumeResponse.records:type_name -> taffrail.v1.ConsumedRecord
-	33, // 28: taffrail.v1.ConsumeResponse.batches:type_name -> taffrail.v1.RecordBatch
+	36, // 27: taffrail.v1.ConsumeResponse.records:type_name -> taffrail.v1.ConsumedRecord
+	37, // 28: taffrail.v1.ConsumeResponse.batches:type_name -> taffrail.v1.RecordBatch
 	3,  // 29: taffrail.v1.ConsumeResponse.committed:type_name -> taffrail.v1.GroupPosition
 	3,  // 30: taffrail.v1.ConsumeResponse.sought:type_name -> taffrail.v1.GroupPosition
 	3,  // 31: taffrail.v1.CommitRequest.positions:type_name -> taffrail.v1.GroupPosition
-	34, // 32: taffrail.v1.CommitResponse.results:type_name -> google.rpc.Status
+	38, // 32: taffrail.v1.CommitResponse.results:type_name -> google.rpc.Status
 	17, // 33: taffrail.v1.ListGroupsResponse.groups:type_name -> taffrail.v1.GroupSummary
 	1,  // 34: taffrail.v1.GroupSummary.kind:type_name -> taffrail.v1.GroupKind
 	2,  // 35: taffrail.v1.GroupSummary.state:type_name -> taffrail.v1.GroupState
 	18, // 36: taffrail.v1.GroupSummary.lag:type_name -> taffrail.v1.GroupLagSummary
-	35, // 37: taffrail.v1.GroupLagSummary.lag_time:type_name -> google.protobuf.Duration
+	39, // 37: taffrail.v1.GroupLagSummary.lag_time:type_name -> google.protobuf.Duration
 	17, // 38: taffrail.v1.DescribeGroupResponse.group:type_name -> taffrail.v1.GroupSummary
 	21, // 39: taffrail.v1.DescribeGroupResponse.members:type_name -> taffrail.v1.GroupMember
 	22, // 40: taffrail.v1.DescribeGroupResponse.partitions:type_name -> taffrail.v1.GroupPartition
 	3,  // 41: taffrail.v1.GroupPartition.position:type_name -> taffrail.v1.GroupPosition
-	35, // 42: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
-	36, // 43: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
-	29, // 44: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
+	39, // 42: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
+	40, // 43: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
+	33, // 44: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
 	25, // 45: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
 	3,  // 46: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
-	34, // 47: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
-	9,  // 48: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
-	5,  // 49: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
-	13, // 50: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
-	15, // 51: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
-	19, // 52: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
-	23, // 53: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
-	26, // 54: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
-	12, // 55: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
-	6,  // 56: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
-	14, // 57: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
-	16, // 58: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
-	20, // 59: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
-	24, // 60: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
-	27, // 61: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
-	55, // [55:62] is the sub-list for method output_type
-	48, // [48:55] is the sub-list for method input_type
-	48, // [48:48] is the sub-list for extension type_name
-	48, // [48:48] is the sub-list for extension extendee
-	0,  // [0:48] is the sub-list for field type_name
+	38, // 47: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
+	29, // 48: taffrail.v1.LeaseGroupRequest.members:type_name -> taffrail.v1.LeasedMember
+	21, // 49: taffrail.v1.LeasedMember.member:type_name -> taffrail.v1.GroupMember
+	30, // 50: taffrail.v1.LeasedMember.owned:type_name -> taffrail.v1.OwnedPartitions
+	9,  // 51: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
+	5,  // 52: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
+	13, // 53: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
+	15, // 54: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
+	19, // 55: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
+	23, // 56: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
+	26, // 57: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
+	28, // 58: taffrail.v1.GroupService.LeaseGroup:input_type -> taffrail.v1.LeaseGroupRequest
+	12, // 59: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
+	6,  // 60: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
+	14, // 61: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
+	16, // 62: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
+	20, // 63: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
+	24, // 64: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
+	27, // 65: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
+	31, // 66: taffrail.v1.GroupService.LeaseGroup:output_type -> taffrail.v1.LeaseGroupResponse
+	59, // [59:67] is the sub-list for method output_type
+	51, // [51:59] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_group_service_proto_init() }
@@ -2290,7 +2618,7 @@ func file_taffrail_v1_group_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_group_service_proto_rawDesc), len(file_taffrail_v1_group_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   25,
+			NumMessages:   29,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -26,6 +26,7 @@ const (
 	GroupService_DescribeGroup_FullMethodName     = "/taffrail.v1.GroupService/DescribeGroup"
 	GroupService_ResetGroupOffsets_FullMethodName = "/taffrail.v1.GroupService/ResetGroupOffsets"
 	GroupService_DeleteGroup_FullMethodName       = "/taffrail.v1.GroupService/DeleteGroup"
+	GroupService_LeaseGroup_FullMethodName        = "/taffrail.v1.GroupService/LeaseGroup"
 )
 
 // GroupServiceClient is the client API for GroupService service.
@@ -39,6 +40,7 @@ type GroupServiceClient interface {
 	DescribeGroup(ctx context.Context, in *DescribeGroupRequest, opts ...grpc.CallOption) (*DescribeGroupResponse, error)
 	ResetGroupOffsets(ctx context.Context, in *ResetGroupOffsetsRequest, opts ...grpc.CallOption) (*ResetGroupOffsetsResponse, error)
 	DeleteGroup(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error)
+	LeaseGroup(ctx context.Context, in *LeaseGroupRequest, opts ...grpc.CallOption) (*LeaseGroupResponse, error)
 }
 
 type groupServiceClient struct {
@@ -125,6 +127,16 @@ func (c *groupServiceClient) DeleteGroup(ctx context.Context, in *DeleteGroupReq
 	return out, nil
 }
 
+func (c *groupServiceClient) LeaseGroup(ctx context.Context, in *LeaseGroupRequest, opts ...grpc.CallOption) (*LeaseGroupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(LeaseGroupResponse)
+	err := c.cc.Invoke(ctx, GroupService_LeaseGroup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // GroupServiceServer is the server API for GroupService service.
 // All implementations must embed UnimplementedGroupServiceServer
 // for forward compatibility.
@@ -136,6 +148,7 @@ type GroupServiceServer interface {
 	DescribeGroup(context.Context, *DescribeGroupRequest) (*DescribeGroupResponse, error)
 	ResetGroupOffsets(context.Context, *ResetGroupOffsetsRequest) (*ResetGroupOffsetsResponse, error)
 	DeleteGroup(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error)
+	LeaseGroup(context.Context, *LeaseGroupRequest) (*LeaseGroupResponse, error)
 	mustEmbedUnimplementedGroupServiceServer()
 }
 
@@ -166,6 +179,9 @@ func (UnimplementedGroupServiceServer) ResetGroupOffsets(context.Context, *Reset
 }
 func (UnimplementedGroupServiceServer) DeleteGroup(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteGroup not implemented")
+}
+func (UnimplementedGroupServiceServer) LeaseGroup(context.Context, *LeaseGroupRequest) (*LeaseGroupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method LeaseGroup not implemented")
 }
 func (UnimplementedGroupServiceServer) mustEmbedUnimplementedGroupServiceServer() {}
 func (UnimplementedGroupServiceServer) testEmbeddedByValue()                      {}
@@ -292,6 +308,24 @@ func _GroupService_DeleteGroup_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _GroupService_LeaseGroup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(LeaseGroupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupServiceServer).LeaseGroup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: GroupService_LeaseGroup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupServiceServer).LeaseGroup(ctx, req.(*LeaseGroupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // GroupService_ServiceDesc is the grpc.ServiceDesc for GroupService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -318,6 +352,10 @@ var GroupService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteGroup",
 			Handler:    _GroupService_DeleteGroup_Handler,
+		},
+		{
+			MethodName: "LeaseGroup",
+			Handler:    _GroupService_LeaseGroup_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1772,6 +1772,7 @@ type Opened struct {
 	Next           *Position              `protobuf:"bytes,11,opt,name=next,proto3" json:"next,omitempty"`
 	FeatureLevel   int32                  `protobuf:"varint,12,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	ProducerId     int64                  `protobuf:"varint,13,opt,name=producer_id,json=producerId,proto3" json:"producer_id,omitempty"`
+	UsesAppendTime bool                   `protobuf:"varint,14,opt,name=uses_append_time,json=usesAppendTime,proto3" json:"uses_append_time,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1895,6 +1896,13 @@ func (x *Opened) GetProducerId() int64 {
 		return x.ProducerId
 	}
 	return 0
+}
+
+func (x *Opened) GetUsesAppendTime() bool {
+	if x != nil {
+		return x.UsesAppendTime
+	}
+	return false
 }
 
 type ConsumedRecord struct {
@@ -2252,6 +2260,8 @@ type OffsetQuery struct {
 	//	*OffsetQuery_Anchor
 	//	*OffsetQuery_TimestampMs
 	//	*OffsetQuery_Offset
+	//	*OffsetQuery_EndOfEpoch
+	//	*OffsetQuery_HighestTimestamp
 	At            isOffsetQuery_At `protobuf_oneof:"at"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2349,6 +2359,24 @@ func (x *OffsetQuery) GetOffset() int64 {
 	return 0
 }
 
+func (x *OffsetQuery) GetEndOfEpoch() int32 {
+	if x != nil {
+		if x, ok := x.At.(*OffsetQuery_EndOfEpoch); ok {
+			return x.EndOfEpoch
+		}
+	}
+	return 0
+}
+
+func (x *OffsetQuery) GetHighestTimestamp() bool {
+	if x != nil {
+		if x, ok := x.At.(*OffsetQuery_HighestTimestamp); ok {
+			return x.HighestTimestamp
+		}
+	}
+	return false
+}
+
 type isOffsetQuery_At interface {
 	isOffsetQuery_At()
 }
@@ -2365,11 +2393,23 @@ type OffsetQuery_Offset struct {
 	Offset int64 `protobuf:"varint,7,opt,name=offset,proto3,oneof"`
 }
 
+type OffsetQuery_EndOfEpoch struct {
+	EndOfEpoch int32 `protobuf:"varint,8,opt,name=end_of_epoch,json=endOfEpoch,proto3,oneof"`
+}
+
+type OffsetQuery_HighestTimestamp struct {
+	HighestTimestamp bool `protobuf:"varint,9,opt,name=highest_timestamp,json=highestTimestamp,proto3,oneof"`
+}
+
 func (*OffsetQuery_Anchor) isOffsetQuery_At() {}
 
 func (*OffsetQuery_TimestampMs) isOffsetQuery_At() {}
 
 func (*OffsetQuery_Offset) isOffsetQuery_At() {}
+
+func (*OffsetQuery_EndOfEpoch) isOffsetQuery_At() {}
+
+func (*OffsetQuery_HighestTimestamp) isOffsetQuery_At() {}
 
 type ListOffsetsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3153,7 +3193,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x06closed\x18\b \x01(\v2\x12.google.rpc.StatusR\x06closed\x125\n" +
 	"\arecords\x18\x0e \x03(\v2\x1b.taffrail.v1.ConsumedRecordR\arecords\x122\n" +
 	"\abatches\x18\x0f \x03(\v2\x18.taffrail.v1.RecordBatchR\abatches\x120\n" +
-	"\x05parts\x18\x10 \x03(\v2\x1a.taffrail.v1.FetchResponseR\x05partsJ\x04\b\t\x10\x0e\"\xd7\x03\n" +
+	"\x05parts\x18\x10 \x03(\v2\x1a.taffrail.v1.FetchResponseR\x05partsJ\x04\b\t\x10\x0e\"\x81\x04\n" +
 	"\x06Opened\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\tR\atopicId\x12\x1d\n" +
 	"\n" +
@@ -3170,7 +3210,8 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x04next\x18\v \x01(\v2\x15.taffrail.v1.PositionR\x04next\x12#\n" +
 	"\rfeature_level\x18\f \x01(\x05R\ffeatureLevel\x12\x1f\n" +
 	"\vproducer_id\x18\r \x01(\x03R\n" +
-	"producerId\"\x87\x02\n" +
+	"producerId\x12(\n" +
+	"\x10uses_append_time\x18\x0e \x01(\bR\x0eusesAppendTime\"\x87\x02\n" +
 	"\x0eConsumedRecord\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12!\n" +
 	"\fleader_epoch\x18\x02 \x01(\x05R\vleaderEpoch\x12!\n" +
@@ -3204,7 +3245,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x12ListOffsetsRequest\x122\n" +
 	"\aqueries\x18\x01 \x03(\v2\x18.taffrail.v1.OffsetQueryR\aqueries\x124\n" +
 	"\tisolation\x18\x02 \x01(\x0e2\x16.taffrail.v1.IsolationR\tisolation\x12.\n" +
-	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\x89\x02\n" +
+	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\xdc\x02\n" +
 	"\vOffsetQuery\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x19\n" +
@@ -3212,7 +3253,10 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\fleader_epoch\x18\x04 \x01(\x05H\x01R\vleaderEpoch\x88\x01\x01\x12-\n" +
 	"\x06anchor\x18\x05 \x01(\x0e2\x13.taffrail.v1.AnchorH\x00R\x06anchor\x12#\n" +
 	"\ftimestamp_ms\x18\x06 \x01(\x03H\x00R\vtimestampMs\x12\x18\n" +
-	"\x06offset\x18\a \x01(\x03H\x00R\x06offsetB\x04\n" +
+	"\x06offset\x18\a \x01(\x03H\x00R\x06offset\x12\"\n" +
+	"\fend_of_epoch\x18\b \x01(\x05H\x00R\n" +
+	"endOfEpoch\x12-\n" +
+	"\x11highest_timestamp\x18\t \x01(\bH\x00R\x10highestTimestampB\x04\n" +
 	"\x02atB\x0f\n" +
 	"\r_leader_epoch\"J\n" +
 	"\x13ListOffsetsResponse\x123\n" +
@@ -3468,6 +3512,8 @@ func file_taffrail_v1_log_service_proto_init() {
 		(*OffsetQuery_Anchor)(nil),
 		(*OffsetQuery_TimestampMs)(nil),
 		(*OffsetQuery_Offset)(nil),
+		(*OffsetQuery_EndOfEpoch)(nil),
+		(*OffsetQuery_HighestTimestamp)(nil),
 	}
 	file_taffrail_v1_log_service_proto_msgTypes[23].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[24].OneofWrappers = []any{}

@@ -83,6 +83,7 @@ type Header struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Key           string                 `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	Value         []byte                 `protobuf:"bytes,2,opt,name=value,proto3" json:"value,omitempty"`
+	NullValue     bool                   `protobuf:"varint,3,opt,name=null_value,json=nullValue,proto3" json:"null_value,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -129,6 +130,13 @@ func (x *Header) GetValue() []byte {
 		return x.Value
 	}
 	return nil
+}
+
+func (x *Header) GetNullValue() bool {
+	if x != nil {
+		return x.NullValue
+	}
+	return false
 }
 
 type Record struct {
@@ -411,10 +419,12 @@ var File_taffrail_v1_records_proto protoreflect.FileDescriptor
 
 const file_taffrail_v1_records_proto_rawDesc = "" +
 	"\n" +
-	"\x19taffrail/v1/records.proto\x12\vtaffrail.v1\"0\n" +
+	"\x19taffrail/v1/records.proto\x12\vtaffrail.v1\"O\n" +
 	"\x06Header\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\fR\x05value\"\xe2\x01\n" +
+	"\x05value\x18\x02 \x01(\fR\x05value\x12\x1d\n" +
+	"\n" +
+	"null_value\x18\x03 \x01(\bR\tnullValue\"\xe2\x01\n" +
 	"\x06Record\x12\x15\n" +
 	"\x03key\x18\x01 \x01(\fH\x00R\x03key\x88\x01\x01\x12\x19\n" +
 	"\x05value\x18\x02 \x01(\fH\x01R\x05value\x88\x01\x01\x12-\n" +

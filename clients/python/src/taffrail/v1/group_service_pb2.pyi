@@ -25,6 +25,7 @@ class GroupKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     GROUP_KIND_UNSPECIFIED: _ClassVar[GroupKind]
     GROUP_KIND_CONSUMER: _ClassVar[GroupKind]
+    GROUP_KIND_LEASED: _ClassVar[GroupKind]
 
 class GroupState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -37,6 +38,7 @@ ASSIGNOR_UNIFORM: Assignor
 ASSIGNOR_RANGE: Assignor
 GROUP_KIND_UNSPECIFIED: GroupKind
 GROUP_KIND_CONSUMER: GroupKind
+GROUP_KIND_LEASED: GroupKind
 GROUP_STATE_UNSPECIFIED: GroupState
 GROUP_STATE_EMPTY: GroupState
 GROUP_STATE_REBALANCING: GroupState
@@ -201,12 +203,16 @@ class ConsumeResponse(_message.Message):
     def __init__(self, next: _Optional[_Union[GroupPosition, _Mapping]] = ..., high_watermark: _Optional[int] = ..., joined: _Optional[_Union[Joined, _Mapping]] = ..., changes: _Optional[_Union[AssignmentChanges, _Mapping]] = ..., expected_offset: _Optional[int] = ..., records: _Optional[_Iterable[_Union[_log_service_pb2.ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., committed: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., sought: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ...) -> None: ...
 
 class CommitRequest(_message.Message):
-    __slots__ = ("group_id", "positions")
+    __slots__ = ("group_id", "positions", "allow_rewind", "lease")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     POSITIONS_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_REWIND_FIELD_NUMBER: _ClassVar[int]
+    LEASE_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     positions: _containers.RepeatedCompositeFieldContainer[GroupPosition]
-    def __init__(self, group_id: _Optional[str] = ..., positions: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ...) -> None: ...
+    allow_rewind: bool
+    lease: int
+    def __init__(self, group_id: _Optional[str] = ..., positions: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., allow_rewind: bool = ..., lease: _Optional[int] = ...) -> None: ...
 
 class CommitResponse(_message.Message):
     __slots__ = ("results",)
@@ -239,18 +245,22 @@ class ListGroupsResponse(_message.Message):
     def __init__(self, groups: _Optional[_Iterable[_Union[GroupSummary, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., topic: _Optional[str] = ...) -> None: ...
 
 class GroupSummary(_message.Message):
-    __slots__ = ("group_id", "kind", "state", "member_count", "lag")
+    __slots__ = ("group_id", "kind", "state", "member_count", "lag", "lease_holder", "lease_protocol")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     MEMBER_COUNT_FIELD_NUMBER: _ClassVar[int]
     LAG_FIELD_NUMBER: _ClassVar[int]
+    LEASE_HOLDER_FIELD_NUMBER: _ClassVar[int]
+    LEASE_PROTOCOL_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     kind: GroupKind
     state: GroupState
     member_count: int
     lag: GroupLagSummary
-    def __init__(self, group_id: _Optional[str] = ..., kind: _Optional[_Union[GroupKind, str]] = ..., state: _Optional[_Union[GroupState, str]] = ..., member_count: _Optional[int] = ..., lag: _Optional[_Union[GroupLagSummary, _Mapping]] = ...) -> None: ...
+    lease_holder: str
+    lease_protocol: str
+    def __init__(self, group_id: _Optional[str] = ..., kind: _Optional[_Union[GroupKind, str]] = ..., state: _Optional[_Union[GroupState, str]] = ..., member_count: _Optional[int] = ..., lag: _Optional[_Union[GroupLagSummary, _Mapping]] = ..., lease_holder: _Optional[str] = ..., lease_protocol: _Optional[str] = ...) -> None: ...
 
 class GroupLagSummary(_message.Message):
     __slots__ = ("lag_records", "lag_time", "partition_count", "unknown_partition_count")
@@ -265,14 +275,16 @@ class GroupLagSummary(_message.Message):
     def __init__(self, lag_records: _Optional[int] = ..., lag_time: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., partition_count: _Optional[int] = ..., unknown_partition_count: _Optional[int] = ...) -> None: ...
 
 class DescribeGroupRequest(_message.Message):
-    __slots__ = ("group_id", "page_size", "page_token")
+    __slots__ = ("group_id", "page_size", "page_token", "skip_lag")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    SKIP_LAG_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     page_size: int
     page_token: str
-    def __init__(self, group_id: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+    skip_lag: bool
+    def __init__(self, group_id: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., skip_lag: bool = ...) -> None: ...
 
 class DescribeGroupResponse(_message.Message):
     __slots__ = ("group", "members", "partitions", "next_page_token", "missing_topics")
@@ -357,3 +369,45 @@ class DeleteGroupRequest(_message.Message):
 class DeleteGroupResponse(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
+
+class LeaseGroupRequest(_message.Message):
+    __slots__ = ("group_id", "holder", "lease", "release", "protocol", "rebalancing", "members")
+    GROUP_ID_FIELD_NUMBER: _ClassVar[int]
+    HOLDER_FIELD_NUMBER: _ClassVar[int]
+    LEASE_FIELD_NUMBER: _ClassVar[int]
+    RELEASE_FIELD_NUMBER: _ClassVar[int]
+    PROTOCOL_FIELD_NUMBER: _ClassVar[int]
+    REBALANCING_FIELD_NUMBER: _ClassVar[int]
+    MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    group_id: str
+    holder: str
+    lease: int
+    release: bool
+    protocol: str
+    rebalancing: bool
+    members: _containers.RepeatedCompositeFieldContainer[LeasedMember]
+    def __init__(self, group_id: _Optional[str] = ..., holder: _Optional[str] = ..., lease: _Optional[int] = ..., release: bool = ..., protocol: _Optional[str] = ..., rebalancing: bool = ..., members: _Optional[_Iterable[_Union[LeasedMember, _Mapping]]] = ...) -> None: ...
+
+class LeasedMember(_message.Message):
+    __slots__ = ("member", "owned")
+    MEMBER_FIELD_NUMBER: _ClassVar[int]
+    OWNED_FIELD_NUMBER: _ClassVar[int]
+    member: GroupMember
+    owned: _containers.RepeatedCompositeFieldContainer[OwnedPartitions]
+    def __init__(self, member: _Optional[_Union[GroupMember, _Mapping]] = ..., owned: _Optional[_Iterable[_Union[OwnedPartitions, _Mapping]]] = ...) -> None: ...
+
+class OwnedPartitions(_message.Message):
+    __slots__ = ("topic", "partitions")
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    topic: str
+    partitions: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class LeaseGroupResponse(_message.Message):
+    __slots__ = ("lease", "timeout_ms")
+    LEASE_FIELD_NUMBER: _ClassVar[int]
+    TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    lease: int
+    timeout_ms: int
+    def __init__(self, lease: _Optional[int] = ..., timeout_ms: _Optional[int] = ...) -> None: ...

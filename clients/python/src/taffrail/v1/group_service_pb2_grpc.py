@@ -69,6 +69,11 @@ class GroupServiceStub(object):
                 request_serializer=taffrail_dot_v1_dot_group__service__pb2.DeleteGroupRequest.SerializeToString,
                 response_deserializer=taffrail_dot_v1_dot_group__service__pb2.DeleteGroupResponse.FromString,
                 _registered_method=True)
+        self.LeaseGroup = channel.unary_unary(
+                '/taffrail.v1.GroupService/LeaseGroup',
+                request_serializer=taffrail_dot_v1_dot_group__service__pb2.LeaseGroupRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_group__service__pb2.LeaseGroupResponse.FromString,
+                _registered_method=True)
 
 
 class GroupServiceServicer(object):
@@ -116,6 +121,12 @@ class GroupServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def LeaseGroup(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_GroupServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -153,6 +164,11 @@ def add_GroupServiceServicer_to_server(servicer, server):
                     servicer.DeleteGroup,
                     request_deserializer=taffrail_dot_v1_dot_group__service__pb2.DeleteGroupRequest.FromString,
                     response_serializer=taffrail_dot_v1_dot_group__service__pb2.DeleteGroupResponse.SerializeToString,
+            ),
+            'LeaseGroup': grpc.unary_unary_rpc_method_handler(
+                    servicer.LeaseGroup,
+                    request_deserializer=taffrail_dot_v1_dot_group__service__pb2.LeaseGroupRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_group__service__pb2.LeaseGroupResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -344,6 +360,33 @@ class GroupService(object):
             '/taffrail.v1.GroupService/DeleteGroup',
             taffrail_dot_v1_dot_group__service__pb2.DeleteGroupRequest.SerializeToString,
             taffrail_dot_v1_dot_group__service__pb2.DeleteGroupResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def LeaseGroup(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.GroupService/LeaseGroup',
+            taffrail_dot_v1_dot_group__service__pb2.LeaseGroupRequest.SerializeToString,
+            taffrail_dot_v1_dot_group__service__pb2.LeaseGroupResponse.FromString,
             options,
             channel_credentials,
             insecure,

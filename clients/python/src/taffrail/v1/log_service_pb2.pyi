@@ -323,7 +323,7 @@ class FetchResponse(_message.Message):
     def __init__(self, slot: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., cost_bytes: _Optional[int] = ..., cost_records: _Optional[int] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[FetchResponse, _Mapping]]] = ...) -> None: ...
 
 class Opened(_message.Message):
-    __slots__ = ("topic_id", "cluster_id", "leader_id", "leader_address", "leader_epoch", "forwarded", "partition_count", "max_batch_bytes", "max_in_flight", "idle_interval_ms", "next", "feature_level", "producer_id")
+    __slots__ = ("topic_id", "cluster_id", "leader_id", "leader_address", "leader_epoch", "forwarded", "partition_count", "max_batch_bytes", "max_in_flight", "idle_interval_ms", "next", "feature_level", "producer_id", "uses_append_time")
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     LEADER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -337,6 +337,7 @@ class Opened(_message.Message):
     NEXT_FIELD_NUMBER: _ClassVar[int]
     FEATURE_LEVEL_FIELD_NUMBER: _ClassVar[int]
     PRODUCER_ID_FIELD_NUMBER: _ClassVar[int]
+    USES_APPEND_TIME_FIELD_NUMBER: _ClassVar[int]
     topic_id: str
     cluster_id: str
     leader_id: int
@@ -350,7 +351,8 @@ class Opened(_message.Message):
     next: Position
     feature_level: int
     producer_id: int
-    def __init__(self, topic_id: _Optional[str] = ..., cluster_id: _Optional[str] = ..., leader_id: _Optional[int] = ..., leader_address: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., forwarded: bool = ..., partition_count: _Optional[int] = ..., max_batch_bytes: _Optional[int] = ..., max_in_flight: _Optional[int] = ..., idle_interval_ms: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., feature_level: _Optional[int] = ..., producer_id: _Optional[int] = ...) -> None: ...
+    uses_append_time: bool
+    def __init__(self, topic_id: _Optional[str] = ..., cluster_id: _Optional[str] = ..., leader_id: _Optional[int] = ..., leader_address: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., forwarded: bool = ..., partition_count: _Optional[int] = ..., max_batch_bytes: _Optional[int] = ..., max_in_flight: _Optional[int] = ..., idle_interval_ms: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., feature_level: _Optional[int] = ..., producer_id: _Optional[int] = ..., uses_append_time: bool = ...) -> None: ...
 
 class ConsumedRecord(_message.Message):
     __slots__ = ("offset", "leader_epoch", "timestamp_ms", "append_time_ms", "key", "value", "headers")
@@ -419,7 +421,7 @@ class ListOffsetsRequest(_message.Message):
     def __init__(self, queries: _Optional[_Iterable[_Union[OffsetQuery, _Mapping]]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., routing: _Optional[_Union[Routing, str]] = ...) -> None: ...
 
 class OffsetQuery(_message.Message):
-    __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset")
+    __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset", "end_of_epoch", "highest_timestamp")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
@@ -427,6 +429,8 @@ class OffsetQuery(_message.Message):
     ANCHOR_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_MS_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
+    END_OF_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    HIGHEST_TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     topic_id: str
@@ -434,7 +438,9 @@ class OffsetQuery(_message.Message):
     anchor: Anchor
     timestamp_ms: int
     offset: int
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., anchor: _Optional[_Union[Anchor, str]] = ..., timestamp_ms: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
+    end_of_epoch: int
+    highest_timestamp: bool
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., anchor: _Optional[_Union[Anchor, str]] = ..., timestamp_ms: _Optional[int] = ..., offset: _Optional[int] = ..., end_of_epoch: _Optional[int] = ..., highest_timestamp: bool = ...) -> None: ...
 
 class ListOffsetsResponse(_message.Message):
     __slots__ = ("results",)

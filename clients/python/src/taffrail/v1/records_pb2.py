@@ -24,7 +24,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19taffrail/v1/records.proto\x12\x0btaffrail.v1\"0\n\x06Header\x12\x10\n\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n\x05value\x18\x02 \x01(\x0cR\x05value\"\xe2\x01\n\x06Record\x12\x15\n\x03key\x18\x01 \x01(\x0cH\x00R\x03key\x88\x01\x01\x12\x19\n\x05value\x18\x02 \x01(\x0cH\x01R\x05value\x88\x01\x01\x12-\n\x07headers\x18\x03 \x03(\x0b\x32\x13.taffrail.v1.HeaderR\x07headers\x12,\n\x12timestamp_delta_ms\x18\x04 \x01(\x12R\x10timestampDeltaMs\x12&\n\x0coffset_delta\x18\x05 \x01(\rH\x02R\x0boffsetDelta\x88\x01\x01\x42\x06\n\x04_keyB\x08\n\x06_valueB\x0f\n\r_offset_delta\"8\n\x07Records\x12-\n\x07records\x18\x01 \x03(\x0b\x32\x13.taffrail.v1.RecordR\x07records\"\xc8\x04\n\x0bRecordBatch\x12\x1f\n\x0b\x62\x61se_offset\x18\x01 \x01(\x10R\nbaseOffset\x12!\n\x0cleader_epoch\x18\x02 \x01(\x0fR\x0bleaderEpoch\x12$\n\x0e\x61ppend_time_ms\x18\x03 \x01(\x10R\x0c\x61ppendTimeMs\x12\x1b\n\x06\x63rc32c\x18\x04 \x01(\x07H\x00R\x06\x63rc32c\x88\x01\x01\x12)\n\x10placement_crc32c\x18\x05 \x01(\x07R\x0fplacementCrc32c\x12:\n\x0b\x63ompression\x18\x06 \x01(\x0e\x32\x18.taffrail.v1.CompressionR\x0b\x63ompression\x12\x14\n\x05\x66lags\x18\x07 \x01(\rR\x05\x66lags\x12*\n\x11last_offset_delta\x18\x08 \x01(\x0fR\x0flastOffsetDelta\x12!\n\x0crecord_count\x18\t \x01(\x0fR\x0brecordCount\x12*\n\x11\x62\x61se_timestamp_ms\x18\n \x01(\x10R\x0f\x62\x61seTimestampMs\x12(\n\x10max_timestamp_ms\x18\x0b \x01(\x10R\x0emaxTimestampMs\x12\x1f\n\x0bproducer_id\x18\x0c \x01(\x10R\nproducerId\x12%\n\x0eproducer_epoch\x18\r \x01(\x0fR\rproducerEpoch\x12#\n\rbase_sequence\x18\x0e \x01(\x0fR\x0c\x62\x61seSequence\x12\x18\n\x07records\x18\x0f \x01(\x0cR\x07recordsB\t\n\x07_crc32c*\x99\x01\n\x0b\x43ompression\x12\x1b\n\x17\x43OMPRESSION_UNSPECIFIED\x10\x00\x12\x14\n\x10\x43OMPRESSION_NONE\x10\x01\x12\x14\n\x10\x43OMPRESSION_GZIP\x10\x02\x12\x16\n\x12\x43OMPRESSION_SNAPPY\x10\x03\x12\x13\n\x0f\x43OMPRESSION_LZ4\x10\x04\x12\x14\n\x10\x43OMPRESSION_ZSTD\x10\x05\x42Z\n\x12io.taffrail.api.v1B\x0cRecordsProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\x0bTaffrail.V1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x19taffrail/v1/records.proto\x12\x0btaffrail.v1\"O\n\x06Header\x12\x10\n\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n\x05value\x18\x02 \x01(\x0cR\x05value\x12\x1d\n\nnull_value\x18\x03 \x01(\x08R\tnullValue\"\xe2\x01\n\x06Record\x12\x15\n\x03key\x18\x01 \x01(\x0cH\x00R\x03key\x88\x01\x01\x12\x19\n\x05value\x18\x02 \x01(\x0cH\x01R\x05value\x88\x01\x01\x12-\n\x07headers\x18\x03 \x03(\x0b\x32\x13.taffrail.v1.HeaderR\x07headers\x12,\n\x12timestamp_delta_ms\x18\x04 \x01(\x12R\x10timestampDeltaMs\x12&\n\x0coffset_delta\x18\x05 \x01(\rH\x02R\x0boffsetDelta\x88\x01\x01\x42\x06\n\x04_keyB\x08\n\x06_valueB\x0f\n\r_offset_delta\"8\n\x07Records\x12-\n\x07records\x18\x01 \x03(\x0b\x32\x13.taffrail.v1.RecordR\x07records\"\xc8\x04\n\x0bRecordBatch\x12\x1f\n\x0b\x62\x61se_offset\x18\x01 \x01(\x10R\nbaseOffset\x12!\n\x0cleader_epoch\x18\x02 \x01(\x0fR\x0bleaderEpoch\x12$\n\x0e\x61ppend_time_ms\x18\x03 \x01(\x10R\x0c\x61ppendTimeMs\x12\x1b\n\x06\x63rc32c\x18\x04 \x01(\x07H\x00R\x06\x63rc32c\x88\x01\x01\x12)\n\x10placement_crc32c\x18\x05 \x01(\x07R\x0fplacementCrc32c\x12:\n\x0b\x63ompression\x18\x06 \x01(\x0e\x32\x18.taffrail.v1.CompressionR\x0b\x63ompression\x12\x14\n\x05\x66lags\x18\x07 \x01(\rR\x05\x66lags\x12*\n\x11last_offset_delta\x18\x08 \x01(\x0fR\x0flastOffsetDelta\x12!\n\x0crecord_count\x18\t \x01(\x0fR\x0brecordCount\x12*\n\x11\x62\x61se_timestamp_ms\x18\n \x01(\x10R\x0f\x62\x61seTimestampMs\x12(\n\x10max_timestamp_ms\x18\x0b \x01(\x10R\x0emaxTimestampMs\x12\x1f\n\x0bproducer_id\x18\x0c \x01(\x10R\nproducerId\x12%\n\x0eproducer_epoch\x18\r \x01(\x0fR\rproducerEpoch\x12#\n\rbase_sequence\x18\x0e \x01(\x0fR\x0c\x62\x61seSequence\x12\x18\n\x07records\x18\x0f \x01(\x0cR\x07recordsB\t\n\x07_crc32c*\x99\x01\n\x0b\x43ompression\x12\x1b\n\x17\x43OMPRESSION_UNSPECIFIED\x10\x00\x12\x14\n\x10\x43OMPRESSION_NONE\x10\x01\x12\x14\n\x10\x43OMPRESSION_GZIP\x10\x02\x12\x16\n\x12\x43OMPRESSION_SNAPPY\x10\x03\x12\x13\n\x0f\x43OMPRESSION_LZ4\x10\x04\x12\x14\n\x10\x43OMPRESSION_ZSTD\x10\x05\x42Z\n\x12io.taffrail.api.v1B\x0cRecordsProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\x0bTaffrail.V1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -32,14 +32,14 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'taffrail.v1.records_pb2', _
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'\n\022io.taffrail.api.v1B\014RecordsProtoP\001Z&taffrail.io/api/taffrail/v1;taffrailv1\252\002\013Taffrail.V1'
-  _globals['_COMPRESSION']._serialized_start=967
-  _globals['_COMPRESSION']._serialized_end=1120
+  _globals['_COMPRESSION']._serialized_start=998
+  _globals['_COMPRESSION']._serialized_end=1151
   _globals['_HEADER']._serialized_start=42
-  _globals['_HEADER']._serialized_end=90
-  _globals['_RECORD']._serialized_start=93
-  _globals['_RECORD']._serialized_end=319
-  _globals['_RECORDS']._serialized_start=321
-  _globals['_RECORDS']._serialized_end=377
-  _globals['_RECORDBATCH']._serialized_start=380
-  _globals['_RECORDBATCH']._serialized_end=964
+  _globals['_HEADER']._serialized_end=121
+  _globals['_RECORD']._serialized_start=124
+  _globals['_RECORD']._serialized_end=350
+  _globals['_RECORDS']._serialized_start=352
+  _globals['_RECORDS']._serialized_end=408
+  _globals['_RECORDBATCH']._serialized_start=411
+  _globals['_RECORDBATCH']._serialized_end=995
 # @@protoc_insertion_point(module_scope)

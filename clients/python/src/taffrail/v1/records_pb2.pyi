@@ -24,12 +24,14 @@ COMPRESSION_LZ4: Compression
 COMPRESSION_ZSTD: Compression
 
 class Header(_message.Message):
-    __slots__ = ("key", "value")
+    __slots__ = ("key", "value", "null_value")
     KEY_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
+    NULL_VALUE_FIELD_NUMBER: _ClassVar[int]
     key: str
     value: bytes
-    def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ...) -> None: ...
+    null_value: bool
+    def __init__(self, key: _Optional[str] = ..., value: _Optional[bytes] = ..., null_value: bool = ...) -> None: ...
 
 class Record(_message.Message):
     __slots__ = ("key", "value", "headers", "timestamp_delta_ms", "offset_delta")
