@@ -29,6 +29,7 @@
     <module>clients/java</module>
     <module>clients/java-shaded</module>
     <module>console</module>
+    <module>kafka-gateway</module>
     <module>cli</module>
     <module>integration-tests/simulation</module>
     <module>dist</module>
@@ -61,7 +62,7 @@
     <jqwik.version>1.9.3</jqwik.version> <!-- 1.10 prints a notice into every test run -->
     <jte.version>3.2.5</jte.version>
     <junit.version>5.14.4</junit.version>
-    <kafka.version>4.4.0</kafka.version> <!-- a yardstick in benchmarks, never shipped -->
+    <kafka.version>4.4.0</kafka.version> <!-- codec of the gateway, and the peer in benchmarks -->
     <kubectl-layer.version>2.2.2</kubectl-layer.version> <!-- an npm package with helm; checks the chart -->
     <kubernetes-client.version>27.0.1</kubernetes-client.version> <!-- only for tests of the chart -->
     <logback.version>1.6.6</logback.version>
@@ -202,6 +203,11 @@
       <dependency>
         <groupId>io.taffrail</groupId>
         <artifactId>console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.taffrail</groupId>
+        <artifactId>kafka-gateway</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -75,6 +75,14 @@ public final class TlsContexts {
                         .clientAuth(ClientAuth.OPTIONAL));
     }
 
+    /**
+     * Returns the context of a server that does not speak HTTP/2, and asks for no client
+     * certificate.
+     */
+    public static SslContext serverOfOtherProtocols(TlsIdentity own) throws SSLException {
+        return SslContextBuilder.forServer(own.key(), own.chain()).protocols(PROTOCOLS).build();
+    }
+
     /** Returns the context of a gRPC client. */
     public static SslContext client(Optional<TlsIdentity> own, TrustManager servers)
             throws SSLException {

@@ -58,6 +58,8 @@ class ArchitectureTest {
                     .definedBy("io.taffrail.client..")
                     .layer("console")
                     .definedBy("io.taffrail.console..")
+                    .layer("gateway")
+                    .definedBy("io.taffrail.kafka..")
                     .layer("cli")
                     .definedBy("io.taffrail.cli..")
                     .layer("tests")
@@ -78,7 +80,9 @@ class ArchitectureTest {
                     .whereLayer("client")
                     .mayOnlyAccessLayers("model", "api")
                     .whereLayer("cli")
-                    .mayOnlyAccessLayers("model", "store", "client", "broker", "console")
+                    .mayOnlyAccessLayers("model", "store", "client", "broker", "console", "gateway")
+                    .whereLayer("gateway")
+                    .mayOnlyAccessLayers("model", "api")
                     .whereLayer("console")
                     .mayOnlyAccessLayers("model", "api", "client")
                     .whereLayer("tests")
@@ -201,6 +205,40 @@ class ArchitectureTest {
                     .should()
                     .dependOnClassesThat(belongToAnyOf(Reply.class))
                     .because("they hold messages of protobuf");
+
+    @ArchTest
+    static final ArchRule THE_GATEWAY_CALLS_ONLY_THE_PUBLIC_API =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.taffrail.kafka..")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage("io.taffrail.api.internal..");
+
+    @ArchTest
+    static final ArchRule ONE_PACKAGE_IMPORTS_KAFKA =
+            noClasses()
+                    .that()
+                    .resideOutsideOfPackage("io.taffrail.kafka.protocol")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage("org.apache.kafka..")
+                    .because("its generated messages are not a stable API");
+
+    @ArchTest
+    static final ArchRule KAFKAS_GROUPS_ARE_PURE =
+            classes()
+                    .that()
+                    .resideInAPackage("io.taffrail.kafka.group")
+                    .should()
+                    .onlyDependOnClassesThat()
+                    .resideInAnyPackage(
+                            "io.taffrail.kafka.group",
+                            "java.lang..",
+                            "java.util",
+                            "java.util.function",
+                            "java.util.stream",
+                            "com.google.protobuf");
 
     private static boolean isOfTheWire(JavaClass type) {
         return Stream.of("io.taffrail.api", "io.grpc", "com.google.protobuf")

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.cluster;
+
+import io.grpc.CallOptions;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.DescribeCallerRequest;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/**
+ * Identity with which the gateway calls the cluster, and the thread that gets the answers.
+ * Immutable.
+ */
+public final class Caller {
+    private static final Metadata.Key<String> AUTHORIZATION =
+            Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+    /** Below the 30 s after which Kafka's clients give up on a request. */
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    private final Brokers brokers;
+    private final Supplier<Optional<String>> authorization;
+    private final String principal;
+    private final Executor thread;
+
+    /** Creates a caller without a principal of its own. */
+    public Caller(Brokers brokers, Supplier<Optional<String>> authorization, Executor thread) {
+        this(brokers, authorization, "", thread);
+    }
+
+    private Caller(
+            Brokers brokers,
+            Supplier<Optional<String>> authorization,
+            String principal,
+            Executor thread) {
+        this.brokers = brokers;
+        this.authorization = authorization;
+        this.principal = principal;
+        this.thread = thread;
+    }
+
+    /** Returns the caller that presents a token, once a broker has accepted it. */
+    public CompletableFuture<Caller> authenticate(String bearer) {
+        Supplier<Optional<String>> fixed = () -> Optional.of("Bearer " + bearer);
+        return new Caller(brokers, fixed, thread)
+                .call(
+                        AdminServiceGrpc.getDescribeCallerMethod(),
+                        DescribeCallerRequest.getDefaultInstance())
+                .thenApply(
+                        described -> new Caller(brokers, fixed, described.getPrincipal(), thread));
+    }
+
+    /** Returns the name that a broker has confirmed, or an empty text. */
+    public String principal() {
+        return principal;
+    }
+
+    public Caller on(Executor other) {
+        return new Caller(brokers, authorization, principal, other);
+    }
+
+    public <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
+        return call(method, request, PATIENCE);
+    }
+
+    /**
+     * Sends one request, and completes with the first response. Ends a stream of responses after
+     * that.
+     */
+    public <Q, R> CompletableFuture<R> call(
+            MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+        Brokers.Broker broker = brokers.current();
+        ClientCall<Q, R> call =
+                broker.calls().newCall(method, options().withDeadlineAfter(timeout));
+        CompletableFuture<R> result = new CompletableFuture<>();
+        call.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onMessage(R response) {
+                        if (!method.getType().serverSendsOneMessage()) {
+                            call.cancel("one response is enough", null);
+                        }
+                        result.complete(response);
+                    }
+
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
+                            brokers.avoid(broker);
+                        }
+                        result.completeExceptionally(status.asRuntimeException(trailers));
+                    }
+                },
+                headers());
+        call.request(1);
+        call.sendMessage(request);
+        call.halfClose();
+        return result;
+    }
+
+    /** Opens a stream of records. The caller requests its responses. */
+    <Q, R> ClientCall<Q, R> stream(MethodDescriptor<Q, R> method, ClientCall.Listener<R> listener) {
+        ClientCall<Q, R> call = brokers.current().records().newCall(method, options());
+        call.start(listener, headers());
+        return call;
+    }
+
+    private CallOptions options() {
+        return CallOptions.DEFAULT.withExecutor(thread);
+    }
+
+    private Metadata headers() {
+        Metadata headers = new Metadata();
+        authorization.get().ifPresent(value -> headers.put(AUTHORIZATION, value));
+        return headers;
+    }
+}

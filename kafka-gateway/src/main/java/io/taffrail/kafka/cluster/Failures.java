@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.cluster;
+
+import com.google.rpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.StatusProto;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import java.util.concurrent.CompletionException;
+
+/** Translator of all ways in which a call can fail into one type. */
+public final class Failures {
+    private Failures() {}
+
+    /**
+     * Returns why a call failed.
+     *
+     * @throws CompletionException if the cause is a bug of the gateway
+     */
+    public static LogFailure of(Throwable thrown) {
+        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        if (cause instanceof RefusedException refused) {
+            return refused.failure();
+        }
+        if (cause instanceof StatusRuntimeException failed) {
+            return of(StatusProto.fromThrowable(cause), failed);
+        }
+        throw new CompletionException(cause);
+    }
+
+    private static LogFailure of(Status detailed, StatusRuntimeException thrown) {
+        return of(
+                detailed != null
+                        ? detailed
+                        : Status.newBuilder()
+                                .setCode(thrown.getStatus().getCode().value())
+                                .setMessage(thrown.getMessage())
+                                .build());
+    }
+
+    public static LogFailure of(Status status) {
+        return StatusTranslator.fromStatus(status)
+                .orElseGet(() -> LogFailure.of(withoutReason(status), status.getMessage()));
+    }
+
+    private static LogError withoutReason(Status status) {
+        return switch (io.grpc.Status.fromCodeValue(status.getCode()).getCode()) {
+            case INVALID_ARGUMENT -> LogError.INVALID_ARGUMENT;
+            case UNIMPLEMENTED -> LogError.NODE_TOO_OLD;
+            case DEADLINE_EXCEEDED -> LogError.NOT_COMMITTED_IN_TIME;
+            default -> LogError.LEADER_UNKNOWN;
+        };
+    }
+}

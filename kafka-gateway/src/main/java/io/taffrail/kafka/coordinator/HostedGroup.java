@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.coordinator;
+
+import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.group.ClassicGroup;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Group that this gateway coordinates, with its lease. For the coordinator's thread. */
+final class HostedGroup {
+    final String id;
+    final ClassicGroup members = new ClassicGroup();
+
+    /**
+     * Latest caller of each principal that a broker has admitted to the group. They renew the lease
+     * in turn, so a revocation is noticed.
+     */
+    final Map<String, Caller> admitted = new LinkedHashMap<>();
+
+    /** Completes when the broker has answered the request for the lease. Never fails. */
+    final CompletableFuture<Void> asked = new CompletableFuture<>();
+
+    /** Completes when the commits in flight are answered. Never fails. */
+    CompletableFuture<?> commits = CompletableFuture.completedFuture(null);
+
+    long lease; // 0 until it is granted
+    long leaseEndMs;
+    long renewalMs;
+    boolean renewing;
+
+    /** State of the members in the last report to the cluster. */
+    ClassicGroup.State reported = ClassicGroup.State.EMPTY;
+
+    HostedGroup(String id) {
+        this.id = id;
+    }
+
+    /**
+     * Returns the caller whose turn it is. Forgets principals without members, whose tokens expire,
+     * unless there is no other.
+     */
+    Caller nextCaller() {
+        Set<String> present =
+                members.view().members().stream()
+                        .map(member -> member.identity().principal())
+                        .collect(Collectors.toSet());
+        if (admitted.keySet().stream().anyMatch(present::contains)) {
+            admitted.keySet().retainAll(present);
+        }
+        Caller next = admitted.remove(admitted.keySet().iterator().next());
+        admitted.put(next.principal(), next);
+        return next;
+    }
+}

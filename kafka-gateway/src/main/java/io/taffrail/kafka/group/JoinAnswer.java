@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import java.util.List;
+
+/**
+ * Answer to a request to join.
+ *
+ * @param members all members if the receiver is the leader, otherwise none
+ */
+public record JoinAnswer(
+        Verdict verdict,
+        String memberId,
+        int generation,
+        String protocolType,
+        String protocol,
+        String leaderId,
+        boolean skipAssignment,
+        List<MemberView> members) {
+
+    public static JoinAnswer refusal(Verdict verdict, String memberId) {
+        return new JoinAnswer(verdict, memberId, -1, "", "", "", false, List.of());
+    }
+}

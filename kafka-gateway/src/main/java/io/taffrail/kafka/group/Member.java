@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import com.google.protobuf.ByteString;
+import java.util.function.Consumer;
+
+/** Member of a group, with its requests that wait for other members. */
+final class Member {
+    final Identity identity;
+    Terms terms;
+    ByteString assignment = ByteString.EMPTY;
+
+    /** Whether it has asked for its assignment in this generation. */
+    boolean synced;
+
+    private long sessionEndMs;
+    private Consumer<JoinAnswer> joining; // null unless a request waits
+    private Consumer<SyncAnswer> syncing; // null unless a request waits
+
+    Member(Identity identity, Terms terms) {
+        this.identity = identity;
+        this.terms = terms;
+    }
+
+    String id() {
+        return identity.memberId();
+    }
+
+    void renewSession(long nowMs) {
+        sessionEndMs = nowMs + terms.sessionTimeoutMs();
+    }
+
+    /**
+     * Returns whether the session has ended. A member cannot send heartbeats while its request
+     * waits.
+     */
+    boolean isExpired(long nowMs) {
+        return joining == null && syncing == null && nowMs >= sessionEndMs;
+    }
+
+    boolean isJoining() {
+        return joining != null;
+    }
+
+    void awaitJoin(Consumer<JoinAnswer> reply) {
+        refuseRequests(Verdict.REBALANCE_IN_PROGRESS);
+        joining = reply;
+    }
+
+    void awaitSync(Consumer<SyncAnswer> reply) {
+        refuseRequests(Verdict.REBALANCE_IN_PROGRESS);
+        syncing = reply;
+        synced = true;
+    }
+
+    void answerJoin(long nowMs, JoinAnswer answer) {
+        if (joining != null) {
+            renewSession(nowMs);
+            joining.accept(answer);
+            joining = null;
+        }
+    }
+
+    void answerSync(long nowMs, SyncAnswer answer) {
+        if (syncing != null) {
+            renewSession(nowMs);
+            syncing.accept(answer);
+            syncing = null;
+        }
+    }
+
+    void refuseRequests(Verdict verdict) {
+        if (joining != null) {
+            joining.accept(JoinAnswer.refusal(verdict, id()));
+        }
+        if (syncing != null) {
+            syncing.accept(SyncAnswer.refusal(verdict));
+        }
+        joining = null;
+        syncing = null;
+    }
+
+    MemberView view(String protocol) {
+        return new MemberView(
+                identity, terms, terms.metadata(protocol).orElse(ByteString.EMPTY), assignment);
+    }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import com.google.protobuf.ByteString;
+
+/** Answer to a member that asks for its assignment. */
+public record SyncAnswer(
+        Verdict verdict, String protocolType, String protocol, ByteString assignment) {
+
+    public static SyncAnswer refusal(Verdict verdict) {
+        return new SyncAnswer(verdict, "", "", ByteString.EMPTY);
+    }
+}

@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.memory;
+
+/** Division of the heap. Thread-safe. */
+public final class Memory {
+    /**
+     * Bytes of each kind that a connection may hold without a budget, so that no heartbeat waits
+     * for memory.
+     */
+    public static final int FREE_BYTES = 8 << 10;
+
+    /** Kafka's socket.request.max.bytes. */
+    private static final int LARGEST_REQUEST_BYTES = 100 << 20;
+
+    private final long heapBytes;
+    private final Budget requests;
+    private final Budget messages;
+    private final Budget fetched;
+
+    public Memory(long heapBytes) {
+        this.heapBytes = heapBytes;
+        this.requests = new Budget(heapBytes / 6);
+        this.messages = new Budget(heapBytes / 8);
+        this.fetched = new Budget(heapBytes / 6);
+    }
+
+    /**
+     * Returns the budget of requests that are being received or carried out. Connections wait for
+     * it.
+     */
+    public Budget requests() {
+        return requests;
+    }
+
+    /**
+     * Returns the budget of parsed requests and unsent responses. A connection that exceeds it is
+     * closed.
+     */
+    public Budget messages() {
+        return messages;
+    }
+
+    /**
+     * Returns the budget of records on their way to consumers. Records that exceed it are read
+     * again later.
+     */
+    public Budget fetched() {
+        return fetched;
+    }
+
+    public long groupBytes() {
+        return heapBytes / 8;
+    }
+
+    public int maxRequestBytes() {
+        return (int) Math.min(LARGEST_REQUEST_BYTES, heapBytes / 16);
+    }
+
+    /** Returns the largest size of a batch's records without compression. */
+    public int maxBatchBytes() {
+        return (int) Math.min(LARGEST_REQUEST_BYTES, heapBytes / 32);
+    }
+
+    public int maxConnections() {
+        return (int) Math.min(Integer.MAX_VALUE, heapBytes / (128 << 10));
+    }
+
+    /**
+     * Returns the number of threads for connections. Each needs several times {@link
+     * #maxBatchBytes} for a conversion.
+     */
+    public int threads(int processors) {
+        return Math.min(processors, 4);
+    }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Readable;
+
+/**
+ * Supported request, with the versions that are tested. Versions that name topics only by their ids
+ * are left out.
+ */
+record Api<Q extends ApiMessage>(
+        ApiKeys key,
+        int lastVersion,
+        BiFunction<Readable, Short, Q> reader,
+        BiFunction<Q, Call, CompletableFuture<? extends ApiMessage>> handler) {
+
+    static final List<Api<?>> ALL =
+            List.of(
+                    new Api<>(
+                            ApiKeys.API_VERSIONS,
+                            4,
+                            ApiVersionsRequestData::new,
+                            ApiVersionsHandler::answer),
+                    new Api<>(
+                            ApiKeys.SASL_HANDSHAKE,
+                            1,
+                            SaslHandshakeRequestData::new,
+                            SaslHandshakeHandler::answer),
+                    new Api<>(
+                            ApiKeys.SASL_AUTHENTICATE,
+                            2,
+                            SaslAuthenticateRequestData::new,
+                            SaslAuthenticateHandler::answer),
+                    new Api<>(
+                            ApiKeys.METADATA,
+                            12,
+                            MetadataRequestData::new,
+                            MetadataHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_CLUSTER,
+                            1,
+                            DescribeClusterRequestData::new,
+                            DescribeClusterHandler::answer),
+                    new Api<>(
+                            ApiKeys.INIT_PRODUCER_ID,
+                            5,
+                            InitProducerIdRequestData::new,
+                            InitProducerIdHandler::answer),
+                    new Api<>(ApiKeys.PRODUCE, 11, ProduceRequestData::new, ProduceHandler::answer),
+                    new Api<>(ApiKeys.FETCH, 12, FetchRequestData::new, FetchHandler::answer),
+                    new Api<>(
+                            ApiKeys.LIST_OFFSETS,
+                            7,
+                            ListOffsetsRequestData::new,
+                            ListOffsetsHandler::answer),
+                    new Api<>(
+                            ApiKeys.OFFSET_FOR_LEADER_EPOCH,
+                            4,
+                            OffsetForLeaderEpochRequestData::new,
+                            OffsetForLeaderEpochHandler::answer),
+                    new Api<>(
+                            ApiKeys.FIND_COORDINATOR,
+                            4,
+                            FindCoordinatorRequestData::new,
+                            FindCoordinatorHandler::answer),
+                    new Api<>(
+                            ApiKeys.JOIN_GROUP,
+                            9,
+                            JoinGroupRequestData::new,
+                            JoinGroupHandler::answer),
+                    new Api<>(
+                            ApiKeys.SYNC_GROUP,
+                            5,
+                            SyncGroupRequestData::new,
+                            SyncGroupHandler::answer),
+                    new Api<>(
+                            ApiKeys.HEARTBEAT,
+                            4,
+                            HeartbeatRequestData::new,
+                            HeartbeatHandler::answer),
+                    new Api<>(
+                            ApiKeys.LEAVE_GROUP,
+                            5,
+                            LeaveGroupRequestData::new,
+                            LeaveGroupHandler::answer),
+                    new Api<>(
+                            ApiKeys.OFFSET_COMMIT,
+                            8,
+                            OffsetCommitRequestData::new,
+                            OffsetCommitHandler::answer),
+                    new Api<>(
+                            ApiKeys.OFFSET_FETCH,
+                            8,
+                            OffsetFetchRequestData::new,
+                            OffsetFetchHandler::answer),
+                    new Api<>(
+                            ApiKeys.LIST_GROUPS,
+                            5,
+                            ListGroupsRequestData::new,
+                            ListGroupsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_GROUPS,
+                            5,
+                            DescribeGroupsRequestData::new,
+                            DescribeGroupsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DELETE_GROUPS,
+                            2,
+                            DeleteGroupsRequestData::new,
+                            DeleteGroupsHandler::answer),
+                    new Api<>(
+                            ApiKeys.CREATE_TOPICS,
+                            7,
+                            CreateTopicsRequestData::new,
+                            CreateTopicsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DELETE_TOPICS,
+                            6,
+                            DeleteTopicsRequestData::new,
+                            DeleteTopicsHandler::answer),
+                    new Api<>(
+                            ApiKeys.CREATE_PARTITIONS,
+                            3,
+                            CreatePartitionsRequestData::new,
+                            CreatePartitionsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DELETE_RECORDS,
+                            2,
+                            DeleteRecordsRequestData::new,
+                            DeleteRecordsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_CONFIGS,
+                            4,
+                            DescribeConfigsRequestData::new,
+                            DescribeConfigsHandler::answer),
+                    new Api<>(
+                            ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+                            1,
+                            IncrementalAlterConfigsRequestData::new,
+                            IncrementalAlterConfigsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_ACLS,
+                            3,
+                            DescribeAclsRequestData::new,
+                            DescribeAclsHandler::answer));
+
+    static Optional<Api<?>> withId(short id) {
+        return ALL.stream().filter(api -> api.key.id == id).findFirst();
+    }
+
+    boolean supports(short version) {
+        return version >= key.oldestVersion() && version <= lastVersion;
+    }
+
+    /** Reads a request, and returns the step that carries it out. */
+    Function<Call, CompletableFuture<? extends ApiMessage>> read(Readable bytes, short version) {
+        Q request = reader.apply(bytes, version);
+        return call -> handler.apply(request, call);
+    }
+}

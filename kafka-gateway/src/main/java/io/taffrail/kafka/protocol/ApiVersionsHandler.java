@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+
+/** ApiVersions: the requests and versions that the gateway supports. */
+final class ApiVersionsHandler {
+
+    private ApiVersionsHandler() {}
+
+    static CompletableFuture<ApiVersionsResponseData> answer(
+            ApiVersionsRequestData request, Call call) {
+        call.session.software = request.clientSoftwareName();
+        return CompletableFuture.completedFuture(supported());
+    }
+
+    /** Answers a version that is too new. The client asks again with one of the list. */
+    static CompletableFuture<ApiVersionsResponseData> refuse() {
+        return CompletableFuture.completedFuture(
+                supported().setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+    }
+
+    private static ApiVersionsResponseData supported() {
+        ApiVersionsResponseData response = new ApiVersionsResponseData();
+        for (Api<?> api : Api.ALL) {
+            // librdkafka does not compress unless Produce begins at 0. Kafka claims that too
+            // (KAFKA-18659).
+            short first = api.key() == ApiKeys.PRODUCE ? 0 : api.key().oldestVersion();
+            response.apiKeys()
+                    .add(
+                            new ApiVersion()
+                                    .setApiKey(api.key().id)
+                                    .setMinVersion(first)
+                                    .setMaxVersion((short) api.lastVersion()));
+        }
+        return response;
+    }
+}

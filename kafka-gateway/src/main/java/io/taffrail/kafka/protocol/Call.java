@@ -1,0 +1,231 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import io.netty.buffer.ByteBuf;
+import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.coordinator.Coordinator;
+import io.taffrail.kafka.coordinator.Gateways;
+import io.taffrail.kafka.group.Identity;
+import io.taffrail.kafka.memory.Memory;
+import io.taffrail.kafka.server.BadClientException;
+import io.taffrail.kafka.server.Conversation;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.protocol.ObjectSerializationCache;
+
+/** One request, from its bytes to those of its response. For the connection's thread. */
+final class Call implements Conversation.Exchange, Conversation.Response {
+    final Session session;
+    private final ApiKeys key;
+    private final short version;
+    private final int correlationId;
+    private final String clientId;
+    private Function<Call, CompletableFuture<? extends ApiMessage>> work; // null once it has begun
+    private ApiMessage response; // null until it is known
+    private boolean isSilent;
+    private boolean isLast;
+    private boolean finished;
+    private long messageBytes;
+    private long recordBytes;
+
+    private Call(
+            Session session,
+            ApiKeys key,
+            short version,
+            int correlationId,
+            String clientId,
+            Function<Call, CompletableFuture<? extends ApiMessage>> work) {
+        this.session = session;
+        this.key = key;
+        this.version = version;
+        this.correlationId = correlationId;
+        this.clientId = clientId;
+        this.work = work;
+    }
+
+    static Call parse(Session session, ByteBuffer frame) {
+        try {
+            return read(session, frame);
+        } catch (BadClientException e) {
+            throw e;
+        } catch (RuntimeException e) { // the generated readers throw many kinds
+            throw new BadClientException("a request is malformed: " + e, e);
+        }
+    }
+
+    private static Call read(Session session, ByteBuffer frame) {
+        short id = frame.getShort(0);
+        short version = frame.getShort(Short.BYTES);
+        Optional<Api<?>> api = Api.withId(id).filter(known -> known.supports(version));
+        if (api.isEmpty()
+                && id == ApiKeys.API_VERSIONS.id) { // a newer client reads this answer as version 0
+            return new Call(
+                    session,
+                    ApiKeys.API_VERSIONS,
+                    (short) 0,
+                    frame.getInt(2 * Short.BYTES),
+                    "",
+                    call -> ApiVersionsHandler.refuse());
+        }
+        if (api.isEmpty()) {
+            throw new BadClientException(
+                    "request %s is not supported in version %d"
+                            .formatted(ApiKeys.hasId(id) ? ApiKeys.forId(id).name : id, version));
+        }
+        ApiKeys key = api.get().key();
+        CountingReader reader = new CountingReader(frame);
+        RequestHeaderData header = new RequestHeaderData(reader, key.requestHeaderVersion(version));
+        Call call =
+                new Call(
+                        session,
+                        key,
+                        version,
+                        header.correlationId(),
+                        Objects.requireNonNullElse(header.clientId(), ""),
+                        api.get().read(reader, version));
+        call.charge(reader.objectBytes());
+        return call;
+    }
+
+    private void charge(long bytes) {
+        if (bytes > Memory.FREE_BYTES) {
+            if (!memory().messages().tryTake(bytes)) {
+                throw new BadClientException(
+                        "the gateway has no memory for its message; give the gateway a larger heap if this continues");
+            }
+            messageBytes += bytes;
+        }
+    }
+
+    short version() {
+        return version;
+    }
+
+    String clientId() {
+        return clientId;
+    }
+
+    Caller caller() {
+        return session.caller();
+    }
+
+    Coordinator coordinator() {
+        return session.services.coordinator();
+    }
+
+    Gateways gateways() {
+        return session.services.gateways();
+    }
+
+    Memory memory() {
+        return session.services.memory();
+    }
+
+    /** Returns the sender of a request about a group. The instance id may be null. */
+    Identity sender(String memberId, String instanceId) {
+        return new Identity(memberId, Optional.ofNullable(instanceId), caller().principal());
+    }
+
+    /**
+     * Takes over records that are charged to {@link Memory#fetched}, until the response is sent.
+     */
+    void holdRecords(long bytes) {
+        recordBytes += bytes;
+    }
+
+    void sendNoResponse() {
+        isSilent = true;
+    }
+
+    void closeAfterResponse() {
+        isLast = true;
+    }
+
+    /** Returns whether the connection has ended, so that further work is useless. */
+    boolean isAbandoned() {
+        return finished;
+    }
+
+    /**
+     * Applies a step to one item after the other, so that a long list does not flood the cluster.
+     */
+    <T, R> CompletableFuture<List<R>> each(
+            Collection<T> items, Function<T, CompletableFuture<R>> step) {
+        List<R> results = new ArrayList<>();
+        CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+        for (T item : items) {
+            last =
+                    last.thenComposeAsync(
+                            earlier ->
+                                    finished
+                                            ? CompletableFuture.failedFuture(
+                                                    new CancellationException())
+                                            : step.apply(item).thenAccept(results::add),
+                            session.thread());
+        }
+        return last.thenApply(done -> results);
+    }
+
+    @Override
+    public boolean isPipelined() {
+        return key == ApiKeys.PRODUCE;
+    }
+
+    @Override
+    public CompletableFuture<Conversation.Response> start() {
+        session.requireIdentity(key);
+        CompletableFuture<? extends ApiMessage> answered = work.apply(this);
+        work = null;
+        return answered.thenApply(
+                message -> {
+                    response = message;
+                    return this;
+                });
+    }
+
+    @Override
+    public Optional<ByteBuf> encode() {
+        if (isSilent) {
+            return Optional.empty();
+        }
+        ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(correlationId);
+        short headerVersion = key.responseHeaderVersion(version);
+        ObjectSerializationCache sizes = new ObjectSerializationCache();
+        int size = header.size(sizes, headerVersion) + response.size(sizes, version);
+        charge(size - recordBytes);
+        ByteBuf frame = session.allocator().ioBuffer(Integer.BYTES + size).writeInt(size);
+        try {
+            ByteBufferAccessor target = Chunks.writerTo(frame.nioBuffer(Integer.BYTES, size));
+            header.write(target, sizes, headerVersion);
+            response.write(target, sizes, version);
+            response = null;
+            return Optional.of(frame.writerIndex(Integer.BYTES + size).retain());
+        } finally {
+            frame.release();
+        }
+    }
+
+    @Override
+    public boolean isLast() {
+        return isLast;
+    }
+
+    @Override
+    public void finish() {
+        finished = true;
+        memory().messages().release(messageBytes);
+        memory().fetched().release(recordBytes);
+    }
+}

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.DeleteTopicRequest;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.model.LogFailure;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResultCollection;
+
+/** DeleteTopics: deletes topics by name or by id. */
+final class DeleteTopicsHandler {
+
+    private DeleteTopicsHandler() {}
+
+    static CompletableFuture<DeleteTopicsResponseData> answer(
+            DeleteTopicsRequestData request, Call call) {
+        List<DeleteTopicState> topics = new ArrayList<>(request.topics());
+        request.topicNames().forEach(name -> topics.add(new DeleteTopicState().setName(name)));
+        return call.each(topics, topic -> delete(call, topic))
+                .thenApply(
+                        results ->
+                                new DeleteTopicsResponseData()
+                                        .setResponses(new DeletableTopicResultCollection(results)));
+    }
+
+    private static CompletableFuture<DeletableTopicResult> delete(
+            Call call, DeleteTopicState topic) {
+        DeletableTopicResult result =
+                new DeletableTopicResult().setName(topic.name()).setTopicId(topic.topicId());
+        CompletableFuture<DeleteTopicRequest.Builder> named =
+                topic.name() != null
+                        ? CompletableFuture.completedFuture(
+                                DeleteTopicRequest.newBuilder().setTopic(topic.name()))
+                        : TopicIds.find(call, topic.topicId())
+                                .thenApply(
+                                        found ->
+                                                DeleteTopicRequest.newBuilder()
+                                                        .setTopic(found.getTopic())
+                                                        .setTopicId(found.getTopicId()));
+        return named.thenCompose(
+                        wish ->
+                                call.caller()
+                                        .call(AdminServiceGrpc.getDeleteTopicMethod(), wish.build())
+                                        .thenApply(
+                                                deleted ->
+                                                        result.setName(wish.getTopic())
+                                                                .setTopicId(
+                                                                        TopicIds.toKafka(
+                                                                                deleted
+                                                                                        .getTopicId()))))
+                .exceptionally(
+                        thrown -> {
+                            LogFailure failure = Failures.of(thrown);
+                            return result.setErrorCode(
+                                            (topic.name() == null
+                                                            ? TopicIds.errorOf(failure)
+                                                            : KafkaErrors.ofTopic(failure))
+                                                    .code())
+                                    .setErrorMessage(failure.message());
+                        });
+    }
+}

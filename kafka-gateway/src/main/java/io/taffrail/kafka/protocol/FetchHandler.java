@@ -1,0 +1,209 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import com.google.common.util.concurrent.RateLimiter;
+import io.taffrail.kafka.cluster.Partition;
+import io.taffrail.kafka.cluster.ReadSlot;
+import io.taffrail.kafka.cluster.Reads;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.PlainText;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetch: waits until the connection's slots have enough records, and answers with them. Declines
+ * fetch sessions, so each request names all its partitions.
+ */
+final class FetchHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(FetchHandler.class);
+    private static final RateLimiter LOG_LINES = RateLimiter.create(0.1);
+    private static final int MAX_RESPONSE_BYTES = 4 << 20;
+    private static final int LONGEST_WAIT_MS = 20_000;
+
+    /**
+     * Time that a request without records waits for the state of its partitions, even if the client
+     * asks for less.
+     */
+    private static final int SETTLING_MS = 2_000;
+
+    private static final short FIRST_VERSION_WITH_ZSTD = 10;
+
+    private final FetchRequestData request;
+    private final Call call;
+    private final Reads reads;
+    private final List<Reads.Wish> wishes;
+    private final CompletableFuture<FetchResponseData> answer = new CompletableFuture<>();
+    private List<ReadSlot> slots = List.of();
+    private Future<?> timer; // null until the request waits
+    private boolean waitIsOver;
+    private boolean checkIsDue;
+
+    private FetchHandler(FetchRequestData request, Call call) {
+        this.request = request;
+        this.call = call;
+        this.reads = call.session.reads();
+        Map<Partition, Reads.Wish> byPartition = new LinkedHashMap<>();
+        for (FetchTopic topic : request.topics()) {
+            for (FetchPartition each : topic.partitions()) {
+                Partition partition = new Partition(topic.topic(), each.partition());
+                byPartition.put(
+                        partition,
+                        new Reads.Wish(
+                                partition,
+                                each.fetchOffset(),
+                                each.currentLeaderEpoch(),
+                                each.partitionMaxBytes()));
+            }
+        }
+        this.wishes = List.copyOf(byPartition.values());
+    }
+
+    static CompletableFuture<FetchResponseData> answer(FetchRequestData request, Call call) {
+        if (request.sessionEpoch() > 0) {
+            return CompletableFuture.completedFuture(
+                    new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
+        }
+        return new FetchHandler(request, call).begin();
+    }
+
+    private CompletableFuture<FetchResponseData> begin() {
+        slots = reads.begin(wishes, call.version() >= FIRST_VERSION_WITH_ZSTD, this::changed);
+        timer =
+                call.session
+                        .thread()
+                        .schedule(
+                                this::endWait,
+                                Math.min(request.maxWaitMs(), LONGEST_WAIT_MS),
+                                TimeUnit.MILLISECONDS);
+        check();
+        return answer;
+    }
+
+    /** Checks once for all responses that have arrived together. */
+    private void changed() {
+        if (!checkIsDue) {
+            checkIsDue = true;
+            call.session.thread().execute(this::check);
+        }
+    }
+
+    private void endWait() {
+        waitIsOver = true;
+        timer = call.session.thread().schedule(this::respond, SETTLING_MS, TimeUnit.MILLISECONDS);
+        check();
+    }
+
+    private void check() {
+        checkIsDue = false;
+        long bytes = slots.stream().mapToLong(ReadSlot::bufferedBytes).sum();
+        boolean isEnough =
+                bytes > 0
+                        && (waitIsOver
+                                || bytes >= Math.min(request.minBytes(), MAX_RESPONSE_BYTES / 2)
+                                || slots.stream().anyMatch(ReadSlot::isFull));
+        // A failure that passes is reported after the wait, because the client would repeat its
+        // request at once.
+        boolean hasFailed =
+                IntStream.range(0, slots.size())
+                        .anyMatch(
+                                i ->
+                                        isFenced(i)
+                                                || slots.get(i)
+                                                        .failure()
+                                                        .filter(
+                                                                failure ->
+                                                                        failure.error()
+                                                                                == LogError
+                                                                                        .OFFSET_OUT_OF_RANGE)
+                                                        .isPresent());
+        if (isEnough
+                || hasFailed
+                || ((waitIsOver || request.minBytes() <= 0)
+                        && slots.stream().allMatch(ReadSlot::isSettled))) {
+            respond();
+        }
+    }
+
+    /**
+     * Returns whether the client must first check that the new leader has its position (KIP-320).
+     */
+    private boolean isFenced(int index) {
+        int known = wishes.get(index).leaderEpoch();
+        return known >= 0 && known < slots.get(index).leaderEpoch().orElse(known);
+    }
+
+    private void respond() {
+        if (answer.isDone() || call.isAbandoned()) {
+            return;
+        }
+        timer.cancel(false);
+        FetchResponseData response = new FetchResponseData();
+        List<FetchableTopicResponse> topics = response.responses();
+        long sentBytes = 0;
+        for (int i = 0; i < slots.size(); i++) {
+            String topic = wishes.get(i).partition().topic();
+            if (topics.isEmpty() || !topics.get(topics.size() - 1).topic().equals(topic)) {
+                topics.add(new FetchableTopicResponse().setTopic(topic));
+            }
+            PartitionData data = partition(i, sentBytes);
+            topics.get(topics.size() - 1).partitions().add(data);
+            sentBytes += data.records().sizeInBytes();
+        }
+        call.holdRecords(sentBytes);
+        reads.finish();
+        answer.complete(response);
+    }
+
+    private PartitionData partition(int index, long sentBytes) {
+        ReadSlot slot = slots.get(index);
+        Reads.Wish wish = wishes.get(index);
+        PartitionData data =
+                new PartitionData()
+                        .setPartitionIndex(wish.partition().number())
+                        .setHighWatermark(slot.highWatermark())
+                        .setLastStableOffset(slot.highWatermark())
+                        .setLogStartOffset(slot.logStartOffset())
+                        .setRecords(Chunks.NONE);
+        if (isFenced(index) || slot.failure().isPresent()) {
+            Errors error =
+                    slot.failure()
+                            .map(failure -> errorOf(wish, failure))
+                            .orElse(Errors.FENCED_LEADER_EPOCH);
+            reads.drop(slot);
+            return data.setErrorCode(error.code());
+        }
+        // The first records are sent whatever their size, or a large batch would stop the client.
+        long maxBytes =
+                Math.min(
+                        wish.maxBytes(),
+                        Math.min(request.maxBytes(), MAX_RESPONSE_BYTES) - sentBytes);
+        return data.setRecords(new Chunks(reads.take(slot, maxBytes, sentBytes == 0)));
+    }
+
+    private static Errors errorOf(Reads.Wish wish, LogFailure failure) {
+        if (failure.error() == LogError.BATCH_TOO_LARGE
+                && LOG_LINES.tryAcquire()) { // the response has no room for a message
+            LOG.warn(
+                    "a consumer cannot read partition {} of {}: {}. The gateway needs a heap of 32 times the largest batch",
+                    wish.partition().number(),
+                    PlainText.line(wish.partition().topic()),
+                    failure.message());
+        }
+        return KafkaErrors.ofRead(failure);
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.Groups;
+import io.taffrail.kafka.coordinator.Gateways;
+import io.taffrail.model.LogFailure;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData;
+import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
+import org.apache.kafka.common.protocol.Errors;
+
+/** FindCoordinator: the gateway that has a group's lease, or else the one that should take it. */
+final class FindCoordinatorHandler {
+    private static final byte GROUP = 0;
+    private static final short FIRST_VERSION_WITH_LISTS = 4;
+
+    private FindCoordinatorHandler() {}
+
+    static CompletableFuture<FindCoordinatorResponseData> answer(
+            FindCoordinatorRequestData request, Call call) {
+        FindCoordinatorResponseData response = new FindCoordinatorResponseData();
+        if (call.version() >= FIRST_VERSION_WITH_LISTS) {
+            return call.each(request.coordinatorKeys(), key -> find(call, request.keyType(), key))
+                    .thenApply(response::setCoordinators);
+        }
+        return find(call, request.keyType(), request.key())
+                .thenApply(
+                        found ->
+                                response.setErrorCode(found.errorCode())
+                                        .setErrorMessage(found.errorMessage())
+                                        .setNodeId(found.nodeId())
+                                        .setHost(found.host())
+                                        .setPort(found.port()));
+    }
+
+    private static CompletableFuture<Coordinator> find(Call call, byte keyType, String key) {
+        Coordinator answer =
+                new Coordinator().setKey(key).setNodeId(-1).setPort(-1).setErrorMessage(null);
+        if (keyType != GROUP) {
+            // Other clients retry all errors but this one. The Java client would hide its message.
+            Errors error =
+                    call.session.software.equals("apache-kafka-java")
+                            ? Errors.INVALID_REQUEST
+                            : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            return CompletableFuture.completedFuture(
+                    answer.setErrorCode(error.code())
+                            .setErrorMessage(InitProducerIdHandler.NO_TRANSACTIONS));
+        }
+        return Groups.describe(call.caller(), key)
+                .handle(
+                        (group, thrown) -> {
+                            if (thrown != null) {
+                                LogFailure failure = Failures.of(thrown);
+                                return answer.setErrorCode(
+                                                (KafkaErrors.passes(failure)
+                                                                ? Errors.COORDINATOR_NOT_AVAILABLE
+                                                                : KafkaErrors.ofGroup(failure))
+                                                        .code())
+                                        .setErrorMessage(failure.message());
+                            }
+                            // Only a known gateway, because any reader of the group can name a
+                            // holder, and clients send their tokens there.
+                            Gateways.Node node =
+                                    group.flatMap(
+                                                    found ->
+                                                            call.gateways()
+                                                                    .at(
+                                                                            found.getGroup()
+                                                                                    .getLeaseHolder()))
+                                            .orElseGet(() -> call.gateways().choose(key, 0));
+                            return answer.setNodeId(node.id())
+                                    .setHost(node.address().host())
+                                    .setPort(node.address().port());
+                        });
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import io.taffrail.kafka.group.Verdict;
+import io.taffrail.model.LogFailure;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Translator of failures. A failure after which records may be stored, or which passes, becomes an
+ * error that clients retry.
+ */
+final class KafkaErrors {
+    private KafkaErrors() {}
+
+    static short code(Verdict verdict) {
+        return Errors.valueOf(verdict.name()).code();
+    }
+
+    /** Returns the error of a write, a read or another request about a partition. */
+    static Errors ofPartition(LogFailure failure) {
+        return switch (failure.error()) {
+            case UNKNOWN_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case ACCESS_DENIED -> Errors.TOPIC_AUTHORIZATION_FAILED;
+            case BAD_CREDENTIALS -> Errors.SASL_AUTHENTICATION_FAILED;
+            case NOT_ENOUGH_REPLICAS -> Errors.NOT_ENOUGH_REPLICAS;
+            case NOT_COMMITTED_IN_TIME -> Errors.REQUEST_TIMED_OUT;
+            case OFFSET_OUT_OF_RANGE, LOG_TRUNCATED -> Errors.OFFSET_OUT_OF_RANGE;
+            case OUT_OF_ORDER_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+            case SEQUENCE_ALREADY_USED -> Errors.DUPLICATE_SEQUENCE_NUMBER;
+            case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
+            case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
+            case BATCH_TOO_LARGE, REQUEST_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
+            case INVALID_BATCH, UNSUPPORTED_FORMAT, INVALID_ARGUMENT, FEATURE_LEVEL_TOO_LOW ->
+                    Errors.INVALID_RECORD;
+            case DISK_FULL, CORRUPT_LOG, READ_FAILED -> Errors.KAFKA_STORAGE_ERROR;
+            default ->
+                    passes(failure) ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_SERVER_ERROR;
+        };
+    }
+
+    /** Returns the error of a read. Consumers retry fewer errors than producers. */
+    static Errors ofRead(LogFailure failure) {
+        return switch (failure.error()) {
+            case NOT_COMMITTED_IN_TIME -> Errors.NOT_LEADER_OR_FOLLOWER;
+            case INVALID_ARGUMENT -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            default -> ofPartition(failure);
+        };
+    }
+
+    static Errors ofGroup(LogFailure failure) {
+        return switch (failure.error()) {
+            case ACCESS_DENIED ->
+                    failure.metadata().getOrDefault("permission", "").contains(" topic")
+                            ? Errors.TOPIC_AUTHORIZATION_FAILED
+                            : Errors.GROUP_AUTHORIZATION_FAILED;
+            case MEMBER_EXISTS, GRANT_LOST -> Errors.NOT_COORDINATOR;
+            case WRONG_GROUP_KIND -> Errors.INCONSISTENT_GROUP_PROTOCOL;
+            case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
+            case UNKNOWN_GROUP -> Errors.GROUP_ID_NOT_FOUND;
+            case INVALID_ARGUMENT -> Errors.INVALID_GROUP_ID;
+            case FEATURE_LEVEL_TOO_LOW, NODE_TOO_OLD -> Errors.UNSUPPORTED_VERSION;
+            // Clients retry this one at the same coordinator, and keep their partitions.
+            default -> passes(failure) ? Errors.COORDINATOR_LOAD_IN_PROGRESS : ofPartition(failure);
+        };
+    }
+
+    /** Returns the error of a request that describes or changes a topic. */
+    static Errors ofTopic(LogFailure failure) {
+        return switch (failure.error()) {
+            case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
+            case TOO_MANY_REPLICAS, CHANGE_TOO_LARGE -> Errors.POLICY_VIOLATION;
+            case INVALID_CONFIG, INVALID_ARGUMENT, FEATURE_LEVEL_TOO_LOW ->
+                    switch (failure.field().orElse("")) {
+                        case "topic" -> Errors.INVALID_TOPIC_EXCEPTION;
+                        case "partition_count" -> Errors.INVALID_PARTITIONS;
+                        case "replication_factor" -> Errors.INVALID_REPLICATION_FACTOR;
+                        default -> Errors.INVALID_CONFIG;
+                    };
+            default -> passes(failure) ? Errors.REQUEST_TIMED_OUT : ofPartition(failure);
+        };
+    }
+
+    /** Returns whether the same request may succeed later. */
+    static boolean passes(LogFailure failure) {
+        return switch (failure.error()) {
+            case NOT_LEADER,
+                    LEADER_UNKNOWN,
+                    SHUTTING_DOWN,
+                    RECONNECT,
+                    NOT_CONTROLLER,
+                    NOT_ENOUGH_REPLICAS,
+                    NOT_COMMITTED_IN_TIME,
+                    STALE_EPOCH,
+                    DISK_FULL,
+                    QUOTA_EXCEEDED,
+                    OVERLOADED,
+                    CORRUPT_LOG,
+                    READ_FAILED ->
+                    true;
+            default -> false;
+        };
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
+import org.apache.kafka.common.message.LeaveGroupResponseData;
+import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
+
+/** LeaveGroup: removes the sender, or the static members that an operator names. */
+final class LeaveGroupHandler {
+    private static final short FIRST_VERSION_WITH_LISTS = 3;
+
+    private LeaveGroupHandler() {}
+
+    static CompletableFuture<LeaveGroupResponseData> answer(
+            LeaveGroupRequestData request, Call call) {
+        LeaveGroupResponseData response = new LeaveGroupResponseData();
+        if (call.version() < FIRST_VERSION_WITH_LISTS) {
+            return call.coordinator()
+                    .leave(
+                            call.caller(),
+                            request.groupId(),
+                            List.of(call.sender(request.memberId(), null)))
+                    .thenApply(
+                            verdicts -> response.setErrorCode(KafkaErrors.code(verdicts.get(0))));
+        }
+        List<MemberIdentity> members = request.members();
+        return call.coordinator()
+                .leave(
+                        call.caller(),
+                        request.groupId(),
+                        members.stream()
+                                .map(
+                                        member ->
+                                                call.sender(
+                                                        member.memberId(),
+                                                        member.groupInstanceId()))
+                                .toList())
+                .thenApply(
+                        verdicts ->
+                                response.setMembers(
+                                        IntStream.range(0, members.size())
+                                                .mapToObj(
+                                                        i ->
+                                                                new MemberResponse()
+                                                                        .setMemberId(
+                                                                                members.get(i)
+                                                                                        .memberId())
+                                                                        .setGroupInstanceId(
+                                                                                members.get(i)
+                                                                                        .groupInstanceId())
+                                                                        .setErrorCode(
+                                                                                KafkaErrors.code(
+                                                                                        verdicts
+                                                                                                .get(
+                                                                                                        i))))
+                                                .toList()));
+    }
+}

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.CreateTopicRequest;
+import io.taffrail.api.v1.PartitionLeader;
+import io.taffrail.api.v1.TopicLeaders;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.coordinator.Gateways;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Metadata: the gateways as brokers, and one of them as the leader and only replica of each
+ * partition.
+ */
+final class MetadataHandler {
+
+    private MetadataHandler() {}
+
+    static CompletableFuture<MetadataResponseData> answer(MetadataRequestData request, Call call) {
+        if (request.topics() == null || (request.topics().isEmpty() && call.version() == 0)) {
+            return Topics.names(call.caller())
+                    .thenCompose(names -> describe(call, names))
+                    .thenApply(
+                            response -> {
+                                response.topics()
+                                        .removeIf(
+                                                topic ->
+                                                        topic.errorCode()
+                                                                != 0); // deleted meanwhile
+                                return response;
+                            });
+        }
+        List<MetadataResponseTopic> refused = new ArrayList<>();
+        List<String> names = new ArrayList<>();
+        List<MetadataRequestTopic> byId = new ArrayList<>();
+        for (MetadataRequestTopic topic : request.topics()) {
+            if (!topic.topicId().equals(Uuid.ZERO_UUID) || topic.name() == null) {
+                byId.add(topic);
+            } else if (Topic.isValid(topic.name())) {
+                names.add(topic.name());
+            } else {
+                refused.add(failed(topic.name(), Errors.INVALID_TOPIC_EXCEPTION));
+            }
+        }
+        boolean creates = request.allowAutoTopicCreation() && call.session.services.createsTopics();
+        return call.each(
+                        byId,
+                        topic ->
+                                TopicIds.find(call, topic.topicId())
+                                        .handle(
+                                                (found, thrown) ->
+                                                        thrown == null
+                                                                ? names.add(found.getTopic())
+                                                                : refused.add(
+                                                                        failed(
+                                                                                        call
+                                                                                                                .version()
+                                                                                                        >= 12
+                                                                                                ? null
+                                                                                                : "",
+                                                                                        TopicIds
+                                                                                                .errorOf(
+                                                                                                        Failures
+                                                                                                                .of(
+                                                                                                                        thrown)))
+                                                                                .setTopicId(
+                                                                                        topic
+                                                                                                .topicId()))))
+                .thenCompose(resolved -> describe(call, names.stream().distinct().toList()))
+                .thenCompose(
+                        response ->
+                                creates
+                                        ? createMissing(call, response)
+                                        : CompletableFuture.completedFuture(response))
+                .thenApply(
+                        response -> {
+                            response.topics().addAll(refused);
+                            return response;
+                        });
+    }
+
+    private static CompletableFuture<MetadataResponseData> describe(Call call, List<String> names) {
+        return Topics.leaders(call.caller(), names)
+                .thenApply(
+                        state -> {
+                            MetadataResponseData response =
+                                    new MetadataResponseData()
+                                            .setClusterId(state.getClusterId())
+                                            .setControllerId(call.gateways().self().id());
+                            Map<String, TopicLeaders> found = new HashMap<>();
+                            state.getTopicsList()
+                                    .forEach(topic -> found.put(topic.getTopic(), topic));
+                            Set<String> denied = Set.copyOf(state.getDeniedTopicsList());
+                            Set<Gateways.Node> brokers =
+                                    new LinkedHashSet<>(call.gateways().alive());
+                            for (String name : names) {
+                                response.topics()
+                                        .add(
+                                                found.containsKey(name)
+                                                        ? topic(
+                                                                found.get(name),
+                                                                call.gateways(),
+                                                                brokers)
+                                                        : failed(
+                                                                name,
+                                                                denied.contains(name)
+                                                                        ? Errors
+                                                                                .TOPIC_AUTHORIZATION_FAILED
+                                                                        : Errors
+                                                                                .UNKNOWN_TOPIC_OR_PARTITION));
+                            }
+                            brokers.forEach(
+                                    node ->
+                                            response.brokers()
+                                                    .add(
+                                                            new MetadataResponseBroker()
+                                                                    .setNodeId(node.id())
+                                                                    .setHost(node.address().host())
+                                                                    .setPort(
+                                                                            node.address()
+                                                                                    .port())));
+                            return response;
+                        });
+    }
+
+    /**
+     * Describes a topic, and adds its leaders to {@code brokers}, because a gateway may have
+     * returned meanwhile.
+     */
+    private static MetadataResponseTopic topic(
+            TopicLeaders topic, Gateways gateways, Set<Gateways.Node> brokers) {
+        MetadataResponseTopic described =
+                new MetadataResponseTopic()
+                        .setName(topic.getTopic())
+                        .setTopicId(TopicIds.toKafka(topic.getTopicId()));
+        for (PartitionLeader partition : topic.getPartitionsList()) {
+            Gateways.Node gateway = gateways.choose(topic.getTopic(), partition.getPartition());
+            brokers.add(gateway);
+            described
+                    .partitions()
+                    .add(
+                            new MetadataResponsePartition()
+                                    .setPartitionIndex(partition.getPartition())
+                                    .setErrorCode(
+                                            (partition.hasLeaderId()
+                                                            ? Errors.NONE
+                                                            : Errors.LEADER_NOT_AVAILABLE)
+                                                    .code())
+                                    .setLeaderId(partition.hasLeaderId() ? gateway.id() : -1)
+                                    .setLeaderEpoch(partition.getLeaderEpoch())
+                                    .setReplicaNodes(List.of(gateway.id()))
+                                    .setIsrNodes(List.of(gateway.id())));
+        }
+        return described;
+    }
+
+    private static MetadataResponseTopic failed(String name, Errors error) {
+        return new MetadataResponseTopic().setName(name).setErrorCode(error.code());
+    }
+
+    /** Creates the unknown topics with the cluster's defaults. The client asks again for them. */
+    private static CompletableFuture<MetadataResponseData> createMissing(
+            Call call, MetadataResponseData response) {
+        List<MetadataResponseTopic> missing =
+                response.topics().stream()
+                        .filter(
+                                topic ->
+                                        topic.errorCode()
+                                                == Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+                        .toList();
+        return call.each(
+                        missing,
+                        topic ->
+                                call.caller()
+                                        .call(
+                                                AdminServiceGrpc.getCreateTopicMethod(),
+                                                CreateTopicRequest.newBuilder()
+                                                        .setTopic(topic.name())
+                                                        .build())
+                                        .handle(
+                                                (created, thrown) -> {
+                                                    Errors error =
+                                                            thrown == null
+                                                                    ? Errors.NONE
+                                                                    : KafkaErrors.ofTopic(
+                                                                            Failures.of(thrown));
+                                                    boolean asksAgain =
+                                                            error == Errors.NONE
+                                                                    || error
+                                                                            == Errors
+                                                                                    .TOPIC_ALREADY_EXISTS
+                                                                    || error
+                                                                            == Errors
+                                                                                    .REQUEST_TIMED_OUT;
+                                                    return topic.setErrorCode(
+                                                            (asksAgain
+                                                                            ? Errors
+                                                                                    .LEADER_NOT_AVAILABLE
+                                                                            : error)
+                                                                    .code());
+                                                }))
+                .thenApply(done -> response);
+    }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.Position;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.coordinator.Coordinator;
+import io.taffrail.kafka.group.Verdict;
+import io.taffrail.model.LogFailure;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
+import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponsePartition;
+import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResponseTopic;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * OffsetCommit: stores positions of the cluster's group with the same name. The last commit counts,
+ * also if it moves back.
+ */
+final class OffsetCommitHandler {
+    /** Limit of GroupPosition.metadata, and Kafka's default. */
+    private static final int MAX_METADATA_BYTES = 4_096;
+
+    private OffsetCommitHandler() {}
+
+    static CompletableFuture<OffsetCommitResponseData> answer(
+            OffsetCommitRequestData request, Call call) {
+        OffsetCommitResponseData response = new OffsetCommitResponseData();
+        List<GroupPosition> positions = new ArrayList<>();
+        List<OffsetCommitResponsePartition> pending = new ArrayList<>();
+        for (OffsetCommitRequestTopic topic : request.topics()) {
+            OffsetCommitResponseTopic answers =
+                    new OffsetCommitResponseTopic().setName(topic.name());
+            response.topics().add(answers);
+            for (OffsetCommitRequestPartition each : topic.partitions()) {
+                GroupPosition position = position(topic.name(), each);
+                OffsetCommitResponsePartition answer =
+                        new OffsetCommitResponsePartition()
+                                .setPartitionIndex(each.partitionIndex())
+                                .setErrorCode(check(position).code());
+                answers.partitions().add(answer);
+                if (answer.errorCode() == 0) {
+                    positions.add(position);
+                    pending.add(answer);
+                }
+            }
+        }
+        return call.coordinator()
+                .commit(
+                        call.caller(),
+                        request.groupId(),
+                        call.sender(request.memberId(), request.groupInstanceId()),
+                        request.generationIdOrMemberEpoch(),
+                        positions)
+                .handle(
+                        (committed, thrown) -> {
+                            for (int i = 0; i < pending.size(); i++) {
+                                pending.get(i)
+                                        .setErrorCode(
+                                                thrown == null
+                                                        ? code(committed, i)
+                                                        : code(Failures.of(thrown)));
+                            }
+                            return response;
+                        });
+    }
+
+    private static GroupPosition position(String topic, OffsetCommitRequestPartition commit) {
+        Position.Builder position = Position.newBuilder().setOffset(commit.committedOffset());
+        if (commit.committedLeaderEpoch() >= 0) {
+            position.setLeaderEpoch(commit.committedLeaderEpoch());
+        }
+        return GroupPosition.newBuilder()
+                .setTopic(topic)
+                .setPartition(commit.partitionIndex())
+                .setPosition(position)
+                .setMetadata(Objects.requireNonNullElse(commit.committedMetadata(), ""))
+                .build();
+    }
+
+    /** Refuses a position for which the broker would refuse the whole request. */
+    private static Errors check(GroupPosition position) {
+        if (position.getPartition() < 0 || !Topic.isValid(position.getTopic())) {
+            return Errors.UNKNOWN_TOPIC_OR_PARTITION;
+        }
+        if (position.getPosition().getOffset() < 0) {
+            return Errors.OFFSET_OUT_OF_RANGE;
+        }
+        return position.getMetadataBytes().size() > MAX_METADATA_BYTES
+                ? Errors.OFFSET_METADATA_TOO_LARGE
+                : Errors.NONE;
+    }
+
+    private static short code(Coordinator.Committed committed, int index) {
+        if (committed.verdict() != Verdict.NONE) {
+            return KafkaErrors.code(committed.verdict());
+        }
+        return committed.results().get(index).getCode() == 0
+                ? 0
+                : code(Failures.of(committed.results().get(index)));
+    }
+
+    private static short code(LogFailure failure) {
+        return switch (failure.error()) {
+            case GROUP_NOT_EMPTY -> Errors.UNKNOWN_MEMBER_ID.code();
+            case STALE_EPOCH ->
+                    Errors.OFFSET_OUT_OF_RANGE.code(); // an epoch that the partition never had
+            default -> KafkaErrors.ofGroup(failure).code();
+        };
+    }
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import io.taffrail.kafka.cluster.Brokers;
+import io.taffrail.kafka.coordinator.Coordinator;
+import io.taffrail.kafka.coordinator.Gateways;
+import io.taffrail.kafka.memory.Memory;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Parts of a gateway that all its connections use.
+ *
+ * @param authorization header for the calls of clients that need not authenticate
+ */
+public record Services(
+        Brokers brokers,
+        Supplier<Optional<String>> authorization,
+        Coordinator coordinator,
+        Gateways gateways,
+        Memory memory,
+        boolean requiresSasl,
+        boolean createsTopics) {}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.taffrail.kafka.group.SyncAnswer;
+import io.taffrail.kafka.group.Verdict;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.SyncGroupResponseData;
+import org.apache.kafka.common.protocol.Errors;
+
+/** SyncGroup: the second barrier of a rebalance, at which the leader hands out the assignments. */
+final class SyncGroupHandler {
+
+    private SyncGroupHandler() {}
+
+    static CompletableFuture<SyncGroupResponseData> answer(
+            SyncGroupRequestData request, Call call) {
+        Map<String, ByteString> assignments = new HashMap<>();
+        request.assignments()
+                .forEach(
+                        each ->
+                                assignments.put(
+                                        each.memberId(),
+                                        UnsafeByteOperations.unsafeWrap(each.assignment())));
+        return call.coordinator()
+                .sync(
+                        call.caller(),
+                        request.groupId(),
+                        call.sender(request.memberId(), request.groupInstanceId()),
+                        request.generationId(),
+                        assignments)
+                .handle(
+                        (answer, thrown) ->
+                                thrown == null
+                                        ? response(answer)
+                                        : new SyncGroupResponseData()
+                                                .setErrorCode(
+                                                        Errors.COORDINATOR_NOT_AVAILABLE.code()));
+    }
+
+    private static SyncGroupResponseData response(SyncAnswer answer) {
+        SyncGroupResponseData response =
+                new SyncGroupResponseData().setErrorCode(KafkaErrors.code(answer.verdict()));
+        return answer.verdict() == Verdict.NONE
+                ? response.setProtocolType(answer.protocolType())
+                        .setProtocolName(answer.protocol())
+                        .setAssignment(answer.assignment().toByteArray())
+                : response;
+    }
+}

@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.server;
+
+import com.google.common.util.concurrent.RateLimiter;
+import io.grpc.StatusRuntimeException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.DecoderException;
+import io.taffrail.api.transport.TlsContexts;
+import io.taffrail.kafka.memory.Memory;
+import io.taffrail.model.PlainText;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Requests of one client, from their bytes to their responses, which leave in the order of the
+ * requests. A request is read only when there is memory for it. For the channel's event loop.
+ */
+final class Connection extends ChannelInboundHandlerAdapter {
+    private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
+    private static final RateLimiter LOG_LINES = RateLimiter.create(5);
+
+    /** Half of what a slot of Produce allows. */
+    private static final int MAX_IN_PROGRESS = 16;
+
+    private static final int TICK_S = 5;
+
+    /** Time that a client may hold memory by sending a request or reading a response. */
+    private static final long TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** Kafka's connections.max.idle.ms. */
+    private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+    private static final class Request {
+        final long chargedBytes;
+        final long admittedNanos = System.nanoTime();
+        ByteBuffer frame; // null once it is parsed
+        Conversation.Exchange exchange; // null until it is parsed
+        Conversation.Response response; // null until it is carried out
+        OptionalLong sendingSinceNanos = OptionalLong.empty();
+
+        Request(int size, long chargedBytes) {
+            this.frame = ByteBuffer.allocate(size);
+            this.chargedBytes = chargedBytes;
+        }
+    }
+
+    private final Channel channel;
+    private final Conversation conversation;
+    private final Memory memory;
+    private final Deque<ByteBuf> received = new ArrayDeque<>();
+    private final ByteBuffer size = ByteBuffer.allocate(Integer.BYTES);
+    private final Deque<Request> inProgress = new ArrayDeque<>();
+    private Request next; // null until its size is known and its memory is taken
+    private boolean awaitsMemory;
+    private boolean ended;
+    private long lastRequestNanos = System.nanoTime();
+    private Future<?> ticks; // null until the handler is added
+
+    Connection(Channel channel, Conversation conversation, Memory memory) {
+        this.channel = channel;
+        this.conversation = conversation;
+        this.memory = memory;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        ticks =
+                channel.eventLoop()
+                        .scheduleWithFixedDelay(
+                                () -> step(this::tick), TICK_S, TICK_S, TimeUnit.SECONDS);
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        if (ended) {
+            ((ByteBuf) message).release();
+        } else {
+            step(() -> received.add((ByteBuf) message));
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        step(() -> {});
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (cause instanceof IOException) {
+            var unused = channel.close(); // writes without acknowledgement may still be in progress
+        } else {
+            fail(cause);
+        }
+    }
+
+    /** Makes a change, and then all progress that is possible. */
+    private void step(Runnable change) {
+        if (ended) {
+            return;
+        }
+        try {
+            change.run();
+            while (!ended && advance()) {
+                lastRequestNanos = System.nanoTime();
+            }
+            channel.config().setAutoRead(received.isEmpty());
+            // A producer without acknowledgements closes the connection right after its last
+            // request.
+            if (!channel.isActive()
+                    && !awaitsMemory
+                    && (inProgress.isEmpty() || !inProgress.element().exchange.isPipelined())) {
+                end();
+            }
+        } catch (RuntimeException e) {
+            fail(e);
+        }
+    }
+
+    private void later(Runnable change) {
+        channel.eventLoop().execute(() -> step(change));
+    }
+
+    /** Starts the next request if it is complete, and its turn has come. Returns whether it did. */
+    private boolean advance() {
+        if (next == null && !(fill(size) && admit())) {
+            return false;
+        }
+        if (next.exchange == null) {
+            if (!fill(next.frame)) {
+                return false;
+            }
+            next.exchange = conversation.parse(next.frame.flip());
+            next.frame = null;
+        }
+        if (!inProgress.isEmpty()
+                && !(next.exchange.isPipelined() && inProgress.element().exchange.isPipelined())) {
+            return false;
+        }
+        Request request = next;
+        next = null;
+        inProgress.add(request);
+        var unused =
+                request.exchange
+                        .start()
+                        .whenComplete(
+                                (response, thrown) ->
+                                        later(() -> answer(request, response, thrown)));
+        return true;
+    }
+
+    /** Moves received bytes to a buffer. Returns whether it is full. */
+    private boolean fill(ByteBuffer target) {
+        while (target.hasRemaining() && !received.isEmpty()) {
+            ByteBuf source = received.element();
+            int bytes = Math.min(target.remaining(), source.readableBytes());
+            source.readBytes(target.slice(target.position(), bytes));
+            target.position(target.position() + bytes);
+            if (!source.isReadable()) {
+                received.remove().release();
+            }
+        }
+        return !target.hasRemaining();
+    }
+
+    /**
+     * Takes memory for the next request, or begins to wait for it. Returns whether the request can
+     * be read.
+     */
+    private boolean admit() {
+        if (awaitsMemory || inProgress.size() >= MAX_IN_PROGRESS) {
+            return false;
+        }
+        int bytes = size.getInt(0);
+        if (bytes <= 0 || bytes > conversation.maxRequestBytes()) {
+            throw new BadClientException(
+                    size.get(0) == TlsContexts.HANDSHAKE
+                            ? "the client uses TLS, but this gateway does not"
+                            : "a request has %d bytes, but at most %d are allowed"
+                                    .formatted(bytes, conversation.maxRequestBytes()));
+        }
+        // Twice, because its records are converted.
+        long charge = bytes <= Memory.FREE_BYTES && inProgress.isEmpty() ? 0 : 2L * bytes;
+        if (charge == 0 || memory.requests().tryTake(charge)) {
+            begin(bytes, charge);
+            return true;
+        }
+        awaitsMemory = true;
+        memory.requests()
+                .take(
+                        charge,
+                        () ->
+                                channel.eventLoop()
+                                        .execute(
+                                                () -> {
+                                                    awaitsMemory = false;
+                                                    if (ended) {
+                                                        memory.requests().release(charge);
+                                                    }
+                                                    step(() -> begin(bytes, charge));
+                                                }));
+        return false;
+    }
+
+    private void begin(int bytes, long charge) {
+        next = new Request(bytes, charge);
+        size.clear();
+    }
+
+    private void answer(Request request, Conversation.Response response, Throwable thrown) {
+        if (thrown != null) {
+            fail(thrown instanceof CompletionException ? thrown.getCause() : thrown);
+            return;
+        }
+        request.response = response;
+        sendAnswers();
+    }
+
+    private void sendAnswers() {
+        for (Request request : inProgress) {
+            if (request.response == null) {
+                break;
+            }
+            if (request.sendingSinceNanos.isEmpty()) {
+                request.sendingSinceNanos = OptionalLong.of(System.nanoTime());
+                var unused =
+                        channel.write(request.response.encode().orElse(Unpooled.EMPTY_BUFFER))
+                                .addListener(written -> later(() -> sent(request)));
+            }
+        }
+        channel.flush();
+    }
+
+    private void sent(Request request) {
+        inProgress.remove(request);
+        release(request);
+        if (request.response.isLast()) {
+            end();
+        }
+    }
+
+    private void release(Request request) {
+        memory.requests().release(request.chargedBytes);
+        if (request.exchange != null) {
+            request.exchange.finish();
+        }
+    }
+
+    private void tick() {
+        long nowNanos = System.nanoTime();
+        if (next != null
+                && (next.exchange == null || next.chargedBytes > 2 * Memory.FREE_BYTES)
+                && nowNanos - next.admittedNanos > TRANSFER_NANOS) {
+            throw new BadClientException(
+                    "a request is incomplete, or waits behind another one, after 30 s");
+        }
+        if (!inProgress.isEmpty()
+                && nowNanos - inProgress.element().sendingSinceNanos.orElse(nowNanos)
+                        > TRANSFER_NANOS) {
+            throw new BadClientException("the client has not read a response within 30 s");
+        }
+        if (inProgress.isEmpty() && next == null && nowNanos - lastRequestNanos > IDLE_NANOS) {
+            end();
+        } else {
+            conversation.tick();
+        }
+    }
+
+    private void fail(Throwable cause) {
+        if (!ended && LOG_LINES.tryAcquire()) {
+            if (cause instanceof BadClientException
+                    || cause instanceof DecoderException
+                    || cause instanceof StatusRuntimeException) {
+                LOG.warn(
+                        "closed the connection of {}: {}",
+                        channel.remoteAddress(),
+                        PlainText.line(String.valueOf(cause.getMessage())));
+            } else {
+                LOG.error(
+                        "closed the connection of {} after an unexpected failure",
+                        channel.remoteAddress(),
+                        cause);
+            }
+        }
+        end();
+    }
+
+    private void end() {
+        if (ended) {
+            return;
+        }
+        ended = true;
+        ticks.cancel(false);
+        var unused = channel.close();
+        received.forEach(ByteBuf::release);
+        received.clear();
+        if (next != null) {
+            release(next);
+        }
+        inProgress.forEach(this::release);
+        conversation.close();
+    }
+}

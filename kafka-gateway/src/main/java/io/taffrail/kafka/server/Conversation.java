@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.server;
+
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Meaning of the frames of one connection. For the connection's thread. An exception ends the
+ * connection.
+ */
+public interface Conversation {
+
+    /** Parsed request. */
+    interface Exchange {
+        /**
+         * Returns whether it may begin while earlier requests for which this is true are in
+         * progress.
+         */
+        boolean isPipelined();
+
+        /** Carries it out. Completes on any thread. */
+        CompletableFuture<Response> start();
+
+        /**
+         * Releases its memory. Called once, after the response is sent or the connection has ended.
+         */
+        void finish();
+    }
+
+    /** Result of a request. */
+    interface Response {
+        /** Returns the frame with its size, or empty if the client expects none. */
+        Optional<ByteBuf> encode();
+
+        /** Returns whether the connection ends after it. */
+        boolean isLast();
+    }
+
+    /** Returns the size of the largest request that is allowed now. */
+    int maxRequestBytes();
+
+    Exchange parse(ByteBuffer frame);
+
+    /** Called about every five seconds. */
+    void tick();
+
+    void close();
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.server;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.util.concurrent.DefaultThreadFactory;
+import io.taffrail.kafka.memory.Memory;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.Optional;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** Server socket, with the threads of its connections. Thread-safe. */
+public final class Listener implements AutoCloseable {
+    private final Memory memory;
+    private final Optional<SslContext> tls;
+    private final EventLoopGroup threads;
+    private final Semaphore connections;
+    private volatile Function<Channel, Conversation> conversations; // null until it accepts
+    private Channel socket; // null until it is bound
+
+    public Listener(Memory memory, Optional<SslContext> tls) {
+        this.memory = memory;
+        this.tls = tls;
+        this.threads =
+                new MultiThreadIoEventLoopGroup(
+                        memory.threads(Runtime.getRuntime().availableProcessors()),
+                        new DefaultThreadFactory("kafka", true),
+                        NioIoHandler.newFactory());
+        this.connections = new Semaphore(memory.maxConnections());
+    }
+
+    /** Takes an address, and returns its port. Clients wait until {@link #accept} is called. */
+    public synchronized int bind(InetSocketAddress address) throws IOException {
+        ChannelFuture bound =
+                new ServerBootstrap()
+                        .group(threads)
+                        .channel(NioServerSocketChannel.class)
+                        .option(ChannelOption.AUTO_READ, false)
+                        .childOption(ChannelOption.SO_KEEPALIVE, true)
+                        .childOption(
+                                ChannelOption.RECVBUF_ALLOCATOR,
+                                new AdaptiveRecvByteBufAllocator(64, 2048, 64 << 10))
+                        .childHandler(
+                                new ChannelInitializer<>() {
+                                    @Override
+                                    protected void initChannel(Channel channel) {
+                                        serve(channel);
+                                    }
+                                })
+                        .bind(address)
+                        .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw new IOException(
+                    "cannot listen on %s:%d: %s. Choose another address with --listen"
+                            .formatted(
+                                    address.getHostString(),
+                                    address.getPort(),
+                                    bound.cause().getMessage()),
+                    bound.cause());
+        }
+        socket = bound.channel();
+        return ((InetSocketAddress) socket.localAddress()).getPort();
+    }
+
+    public synchronized void accept(Function<Channel, Conversation> factory) {
+        conversations = factory;
+        socket.config().setAutoRead(true);
+    }
+
+    private void serve(Channel channel) {
+        if (!connections.tryAcquire()) {
+            var unused = channel.close();
+            return;
+        }
+        var unused = channel.closeFuture().addListener(closed -> connections.release());
+        tls.ifPresent(context -> channel.pipeline().addLast(context.newHandler(channel.alloc())));
+        channel.pipeline().addLast(new Connection(channel, conversations.apply(channel), memory));
+    }
+
+    /** Closes all connections. */
+    @Override
+    public void close() {
+        threads.shutdownGracefully(100, 2_000, TimeUnit.MILLISECONDS).awaitUninterruptibly();
+    }
+}

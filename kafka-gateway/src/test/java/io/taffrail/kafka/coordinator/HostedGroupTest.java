@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.coordinator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.group.Identity;
+import io.taffrail.kafka.group.Terms;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class HostedGroupTest {
+    @Test
+    void aPrincipalWithoutMembersDoesNotRenewTheLease() {
+        HostedGroup group = new HostedGroup("billing");
+        Caller staying = new Caller(null, Optional::empty, Runnable::run);
+        group.admitted.put("token:gone", staying.on(Runnable::run));
+        group.admitted.put(staying.principal(), staying);
+        Terms terms =
+                new Terms(
+                        "client",
+                        "host:1",
+                        10_000,
+                        10_000,
+                        "consumer",
+                        List.of(new Terms.Protocol("range", ByteString.EMPTY)),
+                        false,
+                        false);
+        group.members.join(
+                0,
+                new Identity("", Optional.empty(), staying.principal()),
+                terms,
+                "a",
+                answer -> {});
+
+        assertThat(List.of(group.nextCaller(), group.nextCaller())).containsOnly(staying);
+    }
+}
