@@ -35,6 +35,10 @@
     </dependency>
     <dependency>
       <groupId>io.taffrail</groupId>
+      <artifactId>kafka-gateway</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.taffrail</groupId>
       <artifactId>broker-node</artifactId>
     </dependency>
     <dependency>

@@ -9,6 +9,7 @@ import io.taffrail.cli.cluster.BrokerCommand;
 import io.taffrail.cli.cluster.ClusterCommand;
 import io.taffrail.cli.console.ConsoleCommand;
 import io.taffrail.cli.group.GroupCommand;
+import io.taffrail.cli.kafka.KafkaGatewayCommand;
 import io.taffrail.cli.log.LogCommand;
 import io.taffrail.cli.node.DevClusterCommand;
 import io.taffrail.cli.node.ServerCommand;
@@ -111,6 +112,7 @@ public final class Main {
         commands.put("apply", () -> new ApplyCommand(streams, connection));
         commands.put("top", () -> new TopCommand(streams, connection));
         commands.put("console", () -> new ConsoleCommand(streams, connection));
+        commands.put("kafka-gateway", () -> new KafkaGatewayCommand(streams, connection));
         commands.put("bench", () -> BenchCommand.commandLine(streams, connection));
         commands.put("log", () -> LogCommand.commandLine(streams));
         commands.put("recovery", () -> RecoveryCommand.commandLine(streams));

@@ -107,6 +107,7 @@ class AllOptionsTest {
                         "taffrail server",
                         "taffrail dev-cluster",
                         "taffrail console",
+                        "taffrail kafka-gateway",
                         "taffrail quickstart",
                         "taffrail completion");
     }

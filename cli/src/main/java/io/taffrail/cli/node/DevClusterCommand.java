@@ -5,8 +5,10 @@ import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.console.ConsoleCommand;
+import io.taffrail.cli.kafka.KafkaGatewayCommand;
 import io.taffrail.client.Credentials;
 import io.taffrail.console.Console;
+import io.taffrail.kafka.KafkaGateway;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -79,6 +81,11 @@ public final class DevClusterCommand implements Callable<Integer> {
                             + "for a client without permissions.")
     private boolean secure;
 
+    @Option(
+            names = "--kafka",
+            description = "Also serve Kafka's protocol, on port 9092 if that is free.")
+    private boolean kafka;
+
     /**
      * Creates the command.
      *
@@ -97,13 +104,22 @@ public final class DevClusterCommand implements Callable<Integer> {
         try {
             start(cluster);
             // Beside nodes on other ports, the usual one is left to another cluster.
-            int wanted =
-                    cluster.addresses(0).api().port() == DEFAULT_PORT ? ConsoleCommand.PORT : 0;
+            boolean usual = cluster.addresses(0).api().port() == DEFAULT_PORT;
             Credentials identity =
                     secure ? new DevSecurity(directory).administrator() : Credentials.NONE;
             try (Console console =
-                    ConsoleCommand.startBeside(cluster.bootstrap(), identity, wanted)) {
-                showAddresses(cluster, console);
+                            ConsoleCommand.startBeside(
+                                    cluster.bootstrap(),
+                                    identity,
+                                    usual ? ConsoleCommand.PORT : 0);
+                    KafkaGateway gateway =
+                            kafka
+                                    ? KafkaGatewayCommand.startBeside(
+                                            cluster.bootstrap(),
+                                            identity,
+                                            usual ? KafkaGatewayCommand.PORT : 0)
+                                    : null) {
+                showAddresses(cluster, console, Optional.ofNullable(gateway));
                 new NodeKeeper(cluster, streams.err()).run();
             }
             return ExitCode.OK;
@@ -198,7 +214,9 @@ public final class DevClusterCommand implements Callable<Integer> {
                         + ": omit this option, or use another --data");
     }
 
-    private void showAddresses(LocalCluster cluster, Console console) throws IOException {
+    private void showAddresses(
+            LocalCluster cluster, Console console, Optional<KafkaGateway> gateway)
+            throws IOException {
         Table table = new Table("NODE", "CLIENTS", "HTTP", "PROCESS", "LOG");
         for (int node = 0; node < cluster.size(); node++) {
             table.row(
@@ -210,6 +228,8 @@ public final class DevClusterCommand implements Callable<Integer> {
         }
         table.writeTo(streams.out());
         streams.err().println("console on " + console.url());
+        gateway.ifPresent(
+                running -> streams.err().println("Kafka gateway on " + running.address()));
         if (secure) {
             streams.err()
                     .println(
