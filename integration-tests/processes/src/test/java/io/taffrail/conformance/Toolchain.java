@@ -178,6 +178,7 @@ enum Toolchain {
             Path copy = prepared(folder);
             Files.copy(ADAPTERS.resolve("adapter.mjs"), copy.resolve("adapter.mjs"));
             Files.copy(BENCHMARKS.resolve("bench.mjs"), copy.resolve("bench.mjs"));
+            Files.copy(ADAPTERS.resolve("kafka/kafkajs.mjs"), copy.resolve("kafkajs.mjs"));
             for (String script : List.of("live.js", "charts.js", "records.js")) {
                 Files.copy(
                         ROOT.resolve("console/src/main/resources/io/taffrail/console")

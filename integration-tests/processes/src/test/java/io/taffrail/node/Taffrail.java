@@ -128,11 +128,21 @@ public final class Taffrail {
 
     /** Starts a command without waiting for its end. */
     public Running start(String... arguments) throws IOException {
+        return start(JavaCommand.shortLived(), arguments);
+    }
+
+    /** Starts a command in a JVM that ends when a heap of this size is full. */
+    public Running startWithin(String heap, String... arguments) throws IOException {
+        return start(
+                JavaCommand.shortLived("-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError"), arguments);
+    }
+
+    private Running start(List<String> jvmOptions, String... arguments) throws IOException {
         List<String> command = new ArrayList<>();
         if (CAN_SET_SIGNALS) {
             command.addAll(AS_IN_A_TERMINAL);
         }
-        command.addAll(JavaCommand.ofTheseClasses(JavaCommand.shortLived()));
+        command.addAll(JavaCommand.ofTheseClasses(jvmOptions));
         command.add("io.taffrail.cli.Main");
         command.addAll(List.of(arguments));
         int run = ++runs;

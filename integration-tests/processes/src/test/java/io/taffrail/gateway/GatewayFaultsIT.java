@@ -1,0 +1,241 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.cluster.ClusterNode;
+import io.taffrail.cluster.ClusterOptions;
+import io.taffrail.cluster.ClusterProcesses;
+import io.taffrail.model.HostPort;
+import io.taffrail.node.Taffrail;
+import io.taffrail.testsupport.FreePorts;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Kafka's verifiable producer and consumer on two gateways, while leaders and gateways are killed.
+ */
+@Tag("soak")
+@Timeout(900)
+class GatewayFaultsIT {
+    private static final String TOPIC = "verified";
+    private static final int PARTITIONS = 4;
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    @TempDir private Path folder;
+
+    private final List<HostPort> addresses = List.of(FreePorts.next(), FreePorts.next());
+    private final String bootstrap = addresses.get(0) + "," + addresses.get(1);
+    private final Map<Integer, GatewayProcess> gateways = new HashMap<>();
+    private final List<Process> tools = new ArrayList<>();
+
+    @AfterEach
+    void stop() {
+        tools.forEach(tool -> tool.destroyForcibly().onExit().join());
+        gateways.values().forEach(GatewayProcess::close);
+    }
+
+    private List<JsonNode> events(String tool, String name) throws IOException {
+        List<JsonNode> events = new ArrayList<>();
+        for (String line : Files.readAllLines(folder.resolve(tool))) {
+            if (line.contains("\"name\":\"" + name + "\"") && line.endsWith("}")) {
+                events.add(JSON.readTree(line));
+            }
+        }
+        return events;
+    }
+
+    private static long committed(TaffrailClient client) throws Exception {
+        try {
+            return client.admin().describeGroup(TOPIC).get().partitions().stream()
+                    .mapToLong(partition -> partition.offset())
+                    .sum();
+        } catch (ExecutionException e) {
+            return 0; // not created yet, or its coordinator has failed
+        }
+    }
+
+    /**
+     * Waits until the group has committed 500 records more than are written now, which needs all
+     * partitions.
+     */
+    private void awaitProgress(TaffrailClient client) throws Exception {
+        long goal = events("producer", "producer_send_success").size() + 500L;
+        Deadline.await(
+                "the group reads new records",
+                Duration.ofMinutes(2),
+                () -> committed(client) >= goal);
+    }
+
+    @Test
+    void nothingIsLostRepeatedOrReordered() throws Exception {
+        KafkaJars kafka = KafkaJars.fetch(folder.resolve("jars"), "kafka-tools");
+        KafkaClients clients = new KafkaClients(Map.of("bootstrap.servers", bootstrap));
+        try (ClusterProcesses cluster = ClusterProcesses.start(folder, ClusterOptions.combined(3));
+                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap());
+                Admin admin = clients.admin()) {
+            Taffrail taffrail = new Taffrail(folder, cluster.node(0).api());
+            Object[] options = {"--bootstrap", cluster.bootstrap(), "--gateways", bootstrap};
+            for (int id = 0; id < 2; id++) {
+                gateways.put(id, GatewayProcess.startAt(addresses.get(id), taffrail, options));
+            }
+            admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3))).all().get();
+            Path retrying =
+                    Files.write(
+                            folder.resolve("producer.properties"),
+                            List.of("retries=2147483647", "enable.idempotence=true"));
+            tools.add(
+                    kafka.start(
+                            folder.resolve("producer"),
+                            "org.apache.kafka.tools.VerifiableProducer",
+                            "--bootstrap-server",
+                            bootstrap,
+                            "--topic",
+                            TOPIC,
+                            "--throughput",
+                            200,
+                            "--repeating-keys",
+                            100,
+                            "--command-config",
+                            retrying));
+            tools.add(
+                    kafka.start(
+                            folder.resolve("consumer"),
+                            "org.apache.kafka.tools.VerifiableConsumer",
+                            "--bootstrap-server",
+                            bootstrap,
+                            "--topic",
+                            TOPIC,
+                            "--group-id",
+                            TOPIC,
+                            "--verbose"));
+            awaitProgress(client);
+            for (int round = 0; round < 3; round++) {
+                ClusterNode leader =
+                        cluster.node(
+                                client.admin()
+                                        .describeTopic(TOPIC)
+                                        .get()
+                                        .partitions()
+                                        .get(round)
+                                        .leaderId()
+                                        .orElseThrow());
+                int coordinator =
+                        admin.describeConsumerGroups(List.of(TOPIC))
+                                .all()
+                                .get()
+                                .get(TOPIC)
+                                .coordinator()
+                                .id();
+                leader.kill();
+                if (round == 0) {
+                    awaitProgress(client);
+                } // later, both fail together
+                gateways.get(coordinator).close();
+                awaitProgress(client);
+                leader.start();
+                gateways.put(
+                        coordinator,
+                        GatewayProcess.startAt(addresses.get(coordinator), taffrail, options));
+                awaitProgress(client);
+            }
+            tools.get(0).toHandle().destroy();
+            tools.get(0).waitFor();
+            List<JsonNode> acknowledged = events("producer", "producer_send_success");
+            Deadline.await(
+                    "the group has read everything",
+                    () -> committed(client) >= acknowledged.size());
+            check(acknowledged, clients);
+        }
+    }
+
+    private static String place(JsonNode event) {
+        return event.get("partition")
+                + "/"
+                + event.get("offset")
+                + "="
+                + event.get("value").asText();
+    }
+
+    private void check(List<JsonNode> acknowledged, KafkaClients clients) throws Exception {
+        assertThat(events("producer", "producer_send_error")).isEmpty();
+        try (KafkaConsumer<String, String> reader = clients.consumer()) {
+            reader.assign(
+                    IntStream.range(0, PARTITIONS)
+                            .mapToObj(number -> new TopicPartition(TOPIC, number))
+                            .toList());
+            assertThat(
+                            reader.endOffsets(reader.assignment()).values().stream()
+                                    .mapToLong(end -> end)
+                                    .sum())
+                    .as("records in the log")
+                    .isEqualTo(acknowledged.size());
+            List<ConsumerRecord<String, String>> log =
+                    KafkaClients.read(reader, acknowledged.size());
+            Set<String> places =
+                    log.stream()
+                            .map(
+                                    record ->
+                                            record.partition()
+                                                    + "/"
+                                                    + record.offset()
+                                                    + "="
+                                                    + record.value())
+                            .collect(Collectors.toSet());
+            assertThat(
+                            acknowledged.stream()
+                                    .map(GatewayFaultsIT::place)
+                                    .collect(Collectors.toSet())
+                                    .equals(places))
+                    .as("the log has each record where it was acknowledged")
+                    .isTrue();
+            assertThat(
+                            events("consumer", "record_data").stream()
+                                    .map(GatewayFaultsIT::place)
+                                    .collect(Collectors.toSet())
+                                    .equals(places))
+                    .as("the consumer has read the log")
+                    .isTrue();
+            log.stream()
+                    .collect(Collectors.groupingBy(ConsumerRecord::partition))
+                    .values()
+                    .forEach(
+                            records ->
+                                    assertThat(
+                                                    records.stream()
+                                                            .map(
+                                                                    record ->
+                                                                            Integer.valueOf(
+                                                                                    record.value()))
+                                                            .toList())
+                                            .isSorted());
+            System.out.printf(
+                    "%d records; the consumer read %d%n",
+                    log.size(), events("consumer", "record_data").size());
+        }
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.gateway;
+
+import io.taffrail.workload.Deadline;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/**
+ * Factory of Kafka's Java clients for text. Further settings alternate between names and values.
+ */
+record KafkaClients(Map<String, Object> common) {
+    static final Duration POLL = Duration.ofMillis(20);
+
+    KafkaClients with(Object... settings) {
+        Map<String, Object> all = new HashMap<>(common);
+        for (int i = 0; i < settings.length; i += 2) {
+            all.put((String) settings[i], settings[i + 1]);
+        }
+        return new KafkaClients(all);
+    }
+
+    Admin admin() {
+        return Admin.create(common);
+    }
+
+    KafkaProducer<String, String> producer(Object... settings) {
+        return new KafkaProducer<>(
+                with(settings).common, new StringSerializer(), new StringSerializer());
+    }
+
+    KafkaConsumer<String, String> consumer(Object... settings) {
+        KafkaClients prompt =
+                with(
+                        "auto.offset.reset",
+                        "earliest",
+                        "enable.auto.commit",
+                        false,
+                        "fetch.max.wait.ms",
+                        50,
+                        "heartbeat.interval.ms",
+                        100);
+        return new KafkaConsumer<>(
+                prompt.with(settings).common, new StringDeserializer(), new StringDeserializer());
+    }
+
+    /** Returns a consumer without a group at the start of partition 0. */
+    KafkaConsumer<String, String> reader(String topic, Object... settings) {
+        KafkaConsumer<String, String> reader = consumer(settings);
+        reader.assign(List.of(new TopicPartition(topic, 0)));
+        return reader;
+    }
+
+    /** Creates a topic with one replica, and waits until its partitions have leaders. */
+    void createTopic(String topic, int partitions, Map<String, String> settings) throws Exception {
+        try (Admin admin = admin();
+                KafkaConsumer<String, String> probe = consumer("allow.auto.create.topics", false)) {
+            admin.createTopics(
+                            List.of(new NewTopic(topic, partitions, (short) 1).configs(settings)))
+                    .all()
+                    .get();
+            probe.endOffsets(
+                    IntStream.range(0, partitions)
+                            .mapToObj(number -> new TopicPartition(topic, number))
+                            .toList());
+        }
+    }
+
+    /** Polls until it has at least so many records. */
+    static List<ConsumerRecord<String, String>> read(
+            KafkaConsumer<String, String> consumer, int count) throws Exception {
+        List<ConsumerRecord<String, String>> records = new ArrayList<>();
+        Deadline.await(
+                count + " records arrive",
+                () -> {
+                    consumer.poll(POLL).forEach(records::add);
+                    return records.size() >= count;
+                });
+        return records;
+    }
+}

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.gateway;
+
+import io.taffrail.model.HostPort;
+import io.taffrail.node.Command;
+import io.taffrail.testsupport.FreePorts;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Comparator;
+import java.util.stream.Stream;
+
+/** PostgreSQL from Debian's package, on loopback and with logical replication. */
+record Postgres(Path programs, Path data, HostPort address) implements AutoCloseable {
+    private static final Path VERSIONS = Path.of("/usr/lib/postgresql");
+
+    /**
+     * Starts a server in a folder whose parent all users can enter. Skips the test if it is not
+     * installed.
+     */
+    static Postgres start(Path folder) throws IOException {
+        if (!Files.isDirectory(VERSIONS)) {
+            Command.skip("PostgreSQL is not installed");
+        }
+        Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
+        try (Stream<Path> versions = Files.list(VERSIONS)) {
+            Postgres server =
+                    new Postgres(
+                            versions.max(Comparator.naturalOrder()).orElseThrow().resolve("bin"),
+                            folder.resolve("data"),
+                            FreePorts.next());
+            server.run("initdb", "--no-sync", "--auth=trust", "--username=postgres", server.data);
+            server.run(
+                    "pg_ctl",
+                    "start",
+                    "--wait",
+                    "-D",
+                    server.data,
+                    "-l",
+                    folder.resolve("log"),
+                    "-o",
+                    "-h %s -p %d -k %s -c wal_level=logical"
+                            .formatted(server.address.host(), server.address.port(), folder));
+            return server;
+        }
+    }
+
+    void execute(String sql) throws IOException {
+        run("psql", "-h", address.host(), "-p", address.port(), "-U", "postgres", "-c", sql);
+    }
+
+    /** Runs one of its programs, which refuse to run as root. */
+    private void run(String program, Object... arguments) throws IOException {
+        Stream<Object> user =
+                System.getProperty("user.name").equals("root")
+                        ? Stream.of("runuser", "-u", "postgres", "--")
+                        : Stream.of();
+        Command.of(
+                        "env",
+                        Stream.of(user, Stream.of(programs.resolve(program)), Stream.of(arguments))
+                                .flatMap(words -> words)
+                                .toArray())
+                .in(data.getParent())
+                .run()
+                .requireDone();
+    }
+
+    @Override
+    public void close() throws IOException {
+        run("pg_ctl", "stop", "--mode=immediate", "-D", data);
+    }
+}

@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.taffrail.client.Credentials;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Taffrail;
+import io.taffrail.node.security.SecuredNode;
+import io.taffrail.workload.Deadline;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A gateway with TLS and tokens in front of a secured node. It has an administrator's certificate,
+ * which it must not lend.
+ */
+@Timeout(180)
+class SecuredGatewayIT {
+    @TempDir private static Path folder;
+    private static SecuredNode node;
+    private static GatewayProcess gateway;
+    private static KafkaClients tls;
+
+    @BeforeAll
+    static void start() throws Exception {
+        node = SecuredNode.start(folder, NodeProcess.SHORT_LIVED);
+        node.createTopics("shop", "salaries");
+        node.allow(
+                "token:shop read topic:shop",
+                "token:shop write topic:shop",
+                "token:shop read group:shop");
+        Credentials admin = node.administrator();
+        gateway =
+                GatewayProcess.start(
+                        new Taffrail(folder, node.process().api()),
+                        "--kafka-cert",
+                        node.own().tlsCert().orElseThrow(),
+                        "--kafka-key",
+                        node.own().tlsKey().orElseThrow(),
+                        "--tls-ca",
+                        admin.tlsCa().orElseThrow(),
+                        "--tls-cert",
+                        admin.tlsCert().orElseThrow(),
+                        "--tls-key",
+                        admin.tlsKey().orElseThrow());
+        tls =
+                gateway.clients()
+                        .with(
+                                "security.protocol",
+                                "SASL_SSL",
+                                "ssl.truststore.type",
+                                "PEM",
+                                "ssl.truststore.location",
+                                admin.tlsCa().orElseThrow().toString());
+    }
+
+    @AfterAll
+    static void stop() throws Exception {
+        for (AutoCloseable each : Arrays.asList(gateway, node)) {
+            if (each != null) {
+                each.close();
+            }
+        }
+    }
+
+    private static KafkaClients withPassword(String token) {
+        return tls.with(
+                "sasl.mechanism",
+                "PLAIN",
+                "sasl.jaas.config",
+                "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"any\" password=\"%s\";"
+                        .formatted(token));
+    }
+
+    private static String token(String subject) throws Exception {
+        return Files.readString(node.token(subject).tokenFile().orElseThrow()).strip();
+    }
+
+    @Test
+    void theBrokersRulesApplyToTheClientsPrincipal() throws Exception {
+        KafkaClients shop = withPassword(token("shop"));
+        try (KafkaProducer<String, String> producer = shop.producer();
+                KafkaConsumer<String, String> member = shop.consumer("group.id", "shop");
+                KafkaConsumer<String, String> stranger = shop.consumer("group.id", "payroll");
+                Admin admin = shop.admin()) {
+            producer.send(new ProducerRecord<>("shop", "order")).get();
+            member.subscribe(List.of("shop"));
+            assertThat(KafkaClients.read(member, 1).get(0).value()).isEqualTo("order");
+            member.commitSync();
+            assertThat(admin.listTopics().names().get()).containsExactly("shop");
+            assertThatThrownBy(() -> producer.send(new ProducerRecord<>("salaries", "raise")).get())
+                    .hasCauseInstanceOf(TopicAuthorizationException.class);
+            assertThatThrownBy(() -> admin.deleteTopics(List.of("shop")).all().get())
+                    .hasCauseInstanceOf(TopicAuthorizationException.class);
+            stranger.subscribe(List.of("shop"));
+            assertThatThrownBy(() -> KafkaClients.read(stranger, 1))
+                    .isInstanceOf(GroupAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void aMemberThatLosesItsPermissionIsRemoved() throws Exception {
+        node.createTopics("quiet");
+        node.allow(
+                "token:a read topic:quiet",
+                "token:a read group:both",
+                "token:b read topic:quiet",
+                "token:b read group:both",
+                "token:b describe group:both");
+        try (KafkaConsumer<String, String> first =
+                        withPassword(token("a")).consumer("group.id", "both");
+                KafkaConsumer<String, String> second =
+                        withPassword(token("b")).consumer("group.id", "both")) {
+            List.of(first, second).forEach(member -> member.subscribe(List.of("quiet")));
+            Deadline.await(
+                    "both are members",
+                    () ->
+                            first.poll(KafkaClients.POLL).isEmpty()
+                                    && second.poll(KafkaClients.POLL).isEmpty()
+                                    && node.admin().listGroups("both").get().stream()
+                                            .anyMatch(group -> group.memberCount() == 2));
+            node.revoke("token:b read group:both");
+            assertThatThrownBy(() -> KafkaClients.read(second, 1))
+                    .isInstanceOf(GroupAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void aBearerTokenIsSentAgainBeforeItExpires() throws Exception {
+        Path file = node.token("brief", Instant.now().plusSeconds(8)).tokenFile().orElseThrow();
+        node.createTopics("renewed");
+        node.allow("token:brief write topic:renewed");
+        KafkaClients brief =
+                tls.with(
+                        "sasl.mechanism",
+                        "OAUTHBEARER",
+                        "sasl.login.callback.handler.class",
+                        TokenFromFile.class,
+                        "sasl.oauthbearer.token.endpoint.url",
+                        file.toString(),
+                        "sasl.login.refresh.min.period.seconds",
+                        "1",
+                        "sasl.login.refresh.buffer.seconds",
+                        "4",
+                        "sasl.jaas.config",
+                        "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;");
+
+        try (KafkaProducer<String, String> producer = brief.producer()) {
+            node.token("brief");
+            Deadline.await(
+                    "the connection has authenticated again",
+                    () ->
+                            producer.send(new ProducerRecord<>("renewed", "tick")).get().hasOffset()
+                                    && producer.metrics().entrySet().stream()
+                                            .anyMatch(
+                                                    metric ->
+                                                            metric.getKey()
+                                                                            .name()
+                                                                            .equals(
+                                                                                    "successful-reauthentication-total")
+                                                                    && (double)
+                                                                                    metric.getValue()
+                                                                                            .metricValue()
+                                                                            > 0));
+            assertThat(producer.send(new ProducerRecord<>("renewed", "tock")).get().hasOffset())
+                    .isTrue();
+        }
+    }
+
+    @Test
+    void aClientWithoutAValidTokenGetsNothing() throws Exception {
+        try (Admin forged = withPassword("forged").admin()) {
+            assertThatThrownBy(() -> forged.listTopics().names().get())
+                    .hasCauseInstanceOf(SaslAuthenticationException.class);
+        }
+        Admin anonymous = tls.with("security.protocol", "SSL").admin();
+        try {
+            Future<Set<String>> names = anonymous.listTopics().names();
+            Deadline.await(
+                    "it is refused",
+                    () -> gateway.log().contains("needs security.protocol=SASL_SSL"));
+            assertThat(names).isNotDone();
+        } finally {
+            anonymous.close(Duration.ZERO);
+        }
+    }
+}
