@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +36,11 @@ final class Bench implements AutoCloseable {
     private final boolean slowDisk;
     private final List<NodeAddresses> addresses;
     private final List<Process> nodes = new ArrayList<>();
+    private final Optional<HostPort> gatewayAddress;
+
+    /** Nodes, and the gateway if there is one. */
+    private final List<Process> servers = new ArrayList<>();
+
     private Client client; // null before the start
     private Path folder; // null before the start
     private double startMs;
@@ -44,6 +50,8 @@ final class Bench implements AutoCloseable {
     Bench(Product product, Workload.Suite suite) {
         this.slowDisk = suite.slowDisk;
         this.product = product;
+        this.gatewayAddress =
+                product == Product.GATEWAY ? Optional.of(FreePorts.next()) : Optional.empty();
         this.addresses =
                 Stream.generate(
                                 () ->
@@ -69,16 +77,26 @@ final class Bench implements AutoCloseable {
         product.connect(bootstrap()).close(); // loads classes of the client before the time runs
         long startNanos = System.nanoTime();
         for (ProcessBuilder command : commands) {
-            nodes.add(command.start());
+            Process node = command.start();
+            nodes.add(node);
+            servers.add(node);
         }
         await("the nodes listen", () -> addresses.stream().allMatch(node -> listens(node.api())));
+        if (gatewayAddress.isPresent()) {
+            servers.add(
+                    Product.gateway(gatewayAddress.get(), brokers())
+                            .redirectErrorStream(true)
+                            .redirectOutput(folder.resolve("gateway.log").toFile())
+                            .start());
+            await("the gateway listens", () -> listens(gatewayAddress.get()));
+        }
         client = product.connect(bootstrap());
         await("the nodes accept a topic", this::storesARecord);
         startMs = (System.nanoTime() - startNanos) / 1e6;
     }
 
     private boolean listens(HostPort address) {
-        if (!nodes.stream().allMatch(Process::isAlive)) {
+        if (!servers.stream().allMatch(Process::isAlive)) {
             throw new IllegalStateException(
                     "a node has ended during its start: see its server.log");
         }
@@ -117,6 +135,10 @@ final class Bench implements AutoCloseable {
     }
 
     String bootstrap() {
+        return gatewayAddress.map(HostPort::toString).orElseGet(this::brokers);
+    }
+
+    private String brokers() {
         return addresses.stream()
                 .map(node -> node.api().toString())
                 .collect(Collectors.joining(","));
@@ -157,7 +179,7 @@ final class Bench implements AutoCloseable {
 
     private double jitSeconds() throws IOException {
         double seconds = JitTime.seconds(ProcessHandle.current());
-        for (Process node : nodes) {
+        for (Process node : servers) {
             seconds += JitTime.seconds(node.toHandle());
         }
         return seconds;
@@ -202,7 +224,7 @@ final class Bench implements AutoCloseable {
     Usage usage() {
         return new Usage(
                 System.nanoTime() / 1e9,
-                nodes.stream().mapToDouble(node -> cpuSeconds(node.toHandle())).sum(),
+                servers.stream().mapToDouble(node -> cpuSeconds(node.toHandle())).sum(),
                 cpuSeconds(ProcessHandle.current()));
     }
 
@@ -237,6 +259,6 @@ final class Bench implements AutoCloseable {
         if (client != null) {
             client.close();
         }
-        nodes.forEach(node -> node.destroyForcibly().onExit().join());
+        servers.forEach(server -> server.destroyForcibly().onExit().join());
     }
 }

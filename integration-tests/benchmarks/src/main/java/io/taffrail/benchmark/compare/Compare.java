@@ -54,6 +54,11 @@ public final class Compare implements Callable<Integer> {
             description = "Compare with the nodes that this bin/taffrail starts, instead of Kafka.")
     private Path build;
 
+    @Option(
+            names = "--gateway",
+            description = "Use Taffrail through its Kafka gateway, with Kafka's client.")
+    private boolean gateway;
+
     public static void main(String[] args) {
         Jvm.prepare();
         System.exit(
@@ -80,7 +85,7 @@ public final class Compare implements Callable<Integer> {
         Results results = new Results();
         for (int pair = 1; pair <= pairs; pair++) {
             for (List<Workload> workloads : bySuite()) {
-                for (Product product : List.of(Product.TAFFRAIL, peer)) {
+                for (Product product : List.of(own(), peer)) {
                     System.err.printf(
                             "pair %d of %d: %s, suite %s%n",
                             pair, pairs, product, workloads.get(0).suite);
@@ -88,11 +93,11 @@ public final class Compare implements Callable<Integer> {
                 }
             }
             // After each pair, so that an interruption loses little.
-            write(new Report(peer, setup(peer, pair), results.rows(peer)));
+            write(new Report(peer, setup(peer, pair), results.rows(own(), peer)));
         }
         System.out.print(Files.readString(output.resolve("results.md")));
         List<Workload> slow =
-                results.rows(peer).stream()
+                results.rows(own(), peer).stream()
                         .filter(
                                 row ->
                                         row.figure() == Figure.MB_PER_S
@@ -105,6 +110,10 @@ public final class Compare implements Callable<Integer> {
                                 "%s is below %s times the throughput of %s%n",
                                 workload, atLeast, peer.title));
         return slow.isEmpty() ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+    }
+
+    private Product own() {
+        return gateway ? Product.GATEWAY : Product.TAFFRAIL;
     }
 
     private Collection<List<Workload>> bySuite() {
@@ -127,7 +136,7 @@ public final class Compare implements Callable<Integer> {
                                 Files.getFileStore(directory).type(),
                                 Runtime.version(),
                                 done),
-                Product.TAFFRAIL.settings(),
+                own().settings(),
                 peer.settings(),
                 "Both: acks=all, idempotent; 1000-byte records, 256 KB batches and 5 ms linger unless a workload says otherwise; 16 KB batches with 1,000 partitions; 16 KB and no linger at the tail; 128 KB batches with keys");
     }

@@ -48,9 +48,11 @@ final class KafkaDriver implements Client {
             Map.of("transaction.timeout.ms", 10_000, "retry.backoff.ms", 1);
 
     private final String bootstrap;
+    private final boolean isGateway;
     private final Admin admin;
 
-    KafkaDriver(String bootstrap) {
+    KafkaDriver(String bootstrap, boolean isGateway) {
+        this.isGateway = isGateway;
         this.bootstrap = bootstrap;
         this.admin = Admin.create(settings(Map.of()));
     }
@@ -67,7 +69,12 @@ final class KafkaDriver implements Client {
             throws Exception {
         Map<Integer, List<Integer>> byPartition = new HashMap<>();
         replicas.forEach(each -> byPartition.put(byPartition.size(), each));
-        admin.createTopics(List.of(new NewTopic(topic, byPartition))).all().get();
+        NewTopic wish =
+                isGateway
+                        ? new NewTopic(topic, replicas.size(), (short) replicas.get(0).size())
+                                .configs(Map.of("flush", fsync ? "commit" : "os"))
+                        : new NewTopic(topic, byPartition);
+        admin.createTopics(List.of(wish)).all().get();
     }
 
     @Override

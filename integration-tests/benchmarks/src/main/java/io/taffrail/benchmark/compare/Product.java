@@ -4,6 +4,7 @@ package io.taffrail.benchmark.compare;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.node.NodeAddresses;
+import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,26 @@ enum Product {
         }
     },
 
+    /** Nodes behind one Kafka gateway, with Kafka's client. */
+    GATEWAY("Taffrail's gateway") {
+        @Override
+        Client connect(String bootstrap) {
+            return new KafkaDriver(bootstrap, true);
+        }
+
+        @Override
+        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder, boolean slowDisk)
+                throws IOException, InterruptedException {
+            return TAFFRAIL.node(id, all, folder, slowDisk);
+        }
+
+        @Override
+        String settings() {
+            return "%s; behind bin/taffrail kafka-gateway with %s, which counts as a broker, and with Kafka's client"
+                    .formatted(TAFFRAIL.settings(), GATEWAY_HEAP);
+        }
+    },
+
     /** Nodes of another build, with the client of this one. */
     OTHER_BUILD("other build") {
         @Override
@@ -58,7 +79,7 @@ enum Product {
     KAFKA("Kafka") {
         @Override
         Client connect(String bootstrap) {
-            return new KafkaDriver(bootstrap);
+            return new KafkaDriver(bootstrap, false);
         }
 
         @Override
@@ -117,6 +138,7 @@ enum Product {
     static final String KAFKA_JARS = "compare.kafka";
 
     private static final String HEAP = "-Xmx1g";
+    private static final String GATEWAY_HEAP = "-Xmx256m";
 
     /** Options that Kafka's start script sets. */
     private static final List<String> KAFKA_JVM =
@@ -157,6 +179,20 @@ enum Product {
             throws IOException, InterruptedException;
 
     abstract String settings();
+
+    static ProcessBuilder gateway(HostPort address, String brokers) {
+        ProcessBuilder gateway =
+                new ProcessBuilder(
+                        System.getProperty(LAUNCHER),
+                        "kafka-gateway",
+                        "--listen",
+                        address.toString(),
+                        "--bootstrap",
+                        brokers);
+        gateway.environment()
+                .merge("TAFFRAIL_JAVA_OPTS", GATEWAY_HEAP, (own, heap) -> own + " " + heap);
+        return gateway;
+    }
 
     private static List<String> taffrailSettings(int id, List<NodeAddresses> all, Path folder) {
         List<String> settings = new ArrayList<>(all.get(id).settings());

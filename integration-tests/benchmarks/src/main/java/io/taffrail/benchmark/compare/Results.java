@@ -26,11 +26,11 @@ final class Results {
     }
 
     /** Returns all figures. Both products must have had the same number of runs. */
-    List<Row> rows(Product peer) {
+    List<Row> rows(Product own, Product peer) {
         List<Row> rows = new ArrayList<>();
         for (Workload workload : Workload.values()) {
             for (Figure figure : Figure.values()) {
-                List<Double> taffrail = values.get(new Key(Product.TAFFRAIL, workload, figure));
+                List<Double> taffrail = values.get(new Key(own, workload, figure));
                 List<Double> other = values.get(new Key(peer, workload.runBy(peer), figure));
                 if (taffrail != null) {
                     rows.add(new Row(workload, figure, new Samples(taffrail), new Samples(other)));

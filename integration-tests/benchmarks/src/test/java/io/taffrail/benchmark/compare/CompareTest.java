@@ -46,7 +46,10 @@ class CompareTest {
         DoubleStream.of(50, 150, 200)
                 .forEach(rate -> results.add(Product.KAFKA, Workload.RF3, Figure.MB_PER_S, rate));
         Report report =
-                new Report(Product.KAFKA, List.of("a machine"), results.rows(Product.KAFKA));
+                new Report(
+                        Product.KAFKA,
+                        List.of("a machine"),
+                        results.rows(Product.TAFFRAIL, Product.KAFKA));
 
         assertThat(report.table())
                 .contains("| RF 3, produce, fsync | MB/s | 300 | 150 | 2 | 1.5 to 4 |");
