@@ -4,6 +4,7 @@ package io.taffrail.kafka.cluster;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.taffrail.api.FetchMethod;
 import io.taffrail.api.v1.Compression;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchClose;
@@ -213,16 +214,21 @@ public final class Reads implements AutoCloseable {
         if (!byPartition.remove(slot.partition, slot)) {
             return;
         }
+        stopReading(slot);
+        memory.fetched().release(SLOT_BYTES + slot.bufferedBytes);
+        bufferedBytes -= slot.bufferedBytes;
+        slot.bufferedBytes = 0;
+        slot.chunks.clear();
+    }
+
+    /** Closes a slot at the broker, unless it has ended there. */
+    private void stopReading(ReadSlot slot) {
         if (byNumber.remove(slot.number) != null) {
             send(
                     FetchRequest.newBuilder()
                             .setSlot(slot.number)
                             .setClose(FetchClose.getDefaultInstance()));
         }
-        memory.fetched().release(SLOT_BYTES + slot.bufferedBytes);
-        bufferedBytes -= slot.bufferedBytes;
-        slot.bufferedBytes = 0;
-        slot.chunks.clear();
     }
 
     /** Drops the slots that no request has named since the last call. */
@@ -287,11 +293,7 @@ public final class Reads implements AutoCloseable {
             slot.bufferedBytes += bytes.remaining();
             bufferedBytes += bytes.remaining();
         } catch (RefusedException e) {
-            byNumber.remove(slot.number);
-            send(
-                    FetchRequest.newBuilder()
-                            .setSlot(slot.number)
-                            .setClose(FetchClose.getDefaultInstance()));
+            stopReading(slot);
             slot.failure = e.failure();
         }
     }

@@ -10,6 +10,7 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.model.cluster.TopicEntry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,7 @@ public final class Topics {
     private static final int NAMES_IN_A_CALL = 5_000;
 
     /** Topic for a call that wants only the cluster's id. It need not exist, or be allowed. */
-    private static final String ANY_TOPIC = "__groups";
+    private static final String ANY_TOPIC = TopicEntry.GROUPS;
 
     private Topics() {}
 

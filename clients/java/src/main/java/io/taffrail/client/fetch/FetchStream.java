@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.fetch;
 
+import io.taffrail.api.FetchMethod;
 import io.taffrail.api.Parts;
 import io.taffrail.api.PartsCollector;
 import io.taffrail.api.v1.Demand;

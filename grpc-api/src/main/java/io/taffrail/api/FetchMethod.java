@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.client.fetch;
+package io.taffrail.api;
 
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -14,8 +13,8 @@ import java.io.InputStream;
  * The Fetch method with a parser that reads each response into one array. The records of the
  * batches are views of this array, so they are copied from the network once and not again.
  */
-final class FetchMethod {
-    static final MethodDescriptor<FetchRequest, FetchResponse> METHOD =
+public final class FetchMethod {
+    public static final MethodDescriptor<FetchRequest, FetchResponse> METHOD =
             LogServiceGrpc.getFetchMethod().toBuilder(
                             LogServiceGrpc.getFetchMethod().getRequestMarshaller(),
                             new Aliasing(LogServiceGrpc.getFetchMethod().getResponseMarshaller()))
