@@ -27,8 +27,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 
 /**
- * Fetch stream of one connection, with a slot for each partition. It reads ahead of the client.
- * What it holds is a cache: a slot is dropped when memory is short or the client asks for another
+ * Fetch stream of one connection, with a slot for each partition. It reads ahead of the client. Its
+ * records are a cache: a slot is dropped when memory is short or the client asks for another
  * offset, and opened again on demand. For the caller's thread.
  */
 public final class Reads implements AutoCloseable {

@@ -10,7 +10,7 @@ final class Member {
     Terms terms;
     ByteString assignment = ByteString.EMPTY;
 
-    /** Whether it has asked for its assignment in this generation. */
+    /** True once the member has asked for its assignment in this generation. */
     boolean synced;
 
     private long sessionEndMs;

@@ -25,7 +25,10 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 
-/** One request, from its bytes to those of its response. For the connection's thread. */
+/**
+ * Request in progress. Parses it, runs its handler and encodes the response. For the connection's
+ * thread.
+ */
 final class Call implements Conversation.Exchange, Conversation.Response {
     final Session session;
     private final ApiKeys key;

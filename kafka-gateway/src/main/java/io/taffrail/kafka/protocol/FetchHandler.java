@@ -187,7 +187,7 @@ final class FetchHandler {
             reads.drop(slot);
             return data.setErrorCode(error.code());
         }
-        // The first records are sent whatever their size, or a large batch would stop the client.
+        // The first records may exceed the limit, or a large batch would stop the client.
         long maxBytes =
                 Math.min(
                         wish.maxBytes(),

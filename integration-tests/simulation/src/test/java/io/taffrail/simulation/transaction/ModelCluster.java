@@ -6,7 +6,7 @@ import io.taffrail.model.TopicId;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One history: a coordinator, the partitions of one topic, and four clients. */
+/** Cluster of one history: a coordinator, the partitions of one topic, and four clients. */
 final class ModelCluster {
     static final String GROUP = "billing";
     static final String INPUT_TOPIC = "orders";

@@ -13,7 +13,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * One call of Transact at a broker: writes or finds the shares, and asks the coordinator (T3, T4).
+ * Model of a Transact call at a broker. It writes or finds the shares, and asks the coordinator
+ * (T3, T4).
  */
 final class ModelTransact {
     private final ModelCluster cluster;
