@@ -45,7 +45,23 @@ final class QuorumMethods {
                                         .build());
     }
 
+    /**
+     * Transfers leadership. Without a named node, it first asks for the successor. A controller
+     * that loses its leadership during a transfer answers NOT_CONTROLLER, and the next one would
+     * otherwise transfer it back.
+     */
     CompletableFuture<TransferControllerLeadershipResponse> transfer(
+            TransferControllerLeadershipRequest request) {
+        if (request.hasNodeId() || request.getValidateOnly()) {
+            return send(request);
+        }
+        return send(request.toBuilder().setValidateOnly(true).build())
+                .thenCompose(
+                        planned ->
+                                send(request.toBuilder().setNodeId(planned.getLeaderId()).build()));
+    }
+
+    private CompletableFuture<TransferControllerLeadershipResponse> send(
             TransferControllerLeadershipRequest request) {
         return change(ChangeQuorumRequest.newBuilder().setTransferLeadership(request))
                 .thenApply(

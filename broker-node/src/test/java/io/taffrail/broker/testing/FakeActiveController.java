@@ -30,6 +30,12 @@ public final class FakeActiveController implements ActiveController {
             CompletableFuture::new;
     private volatile Supplier<CompletableFuture<DescribeQuorumResponse>> describing =
             CompletableFuture::new;
+    private volatile Function<ChangeQuorumRequest, CompletableFuture<ChangeQuorumResponse>>
+            changing = request -> new CompletableFuture<>();
+
+    public void onChangeQuorum(Function<ChangeQuorumRequest, ChangeQuorumResponse> answer) {
+        changing = answer.andThen(CompletableFuture::completedFuture);
+    }
 
     public void onAdminister(
             Function<AdministerRequest, CompletableFuture<AdministerResponse>> answer) {
@@ -102,6 +108,6 @@ public final class FakeActiveController implements ActiveController {
     @Override
     public CompletableFuture<ChangeQuorumResponse> changeQuorum(
             ChangeQuorumRequest request, Duration atMost) {
-        throw new UnsupportedOperationException("nothing here changes the controllers' group");
+        return changing.apply(request);
     }
 }
