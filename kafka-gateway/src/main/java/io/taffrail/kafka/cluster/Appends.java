@@ -4,15 +4,15 @@ package io.taffrail.kafka.cluster;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.taffrail.api.ProduceFrame;
 import io.taffrail.api.v1.Acks;
-import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ProduceResponse;
-import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.ProducedBatch;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -55,7 +55,7 @@ public final class Appends implements AutoCloseable {
 
     /** Appends a batch after all earlier ones of its partition. */
     public CompletableFuture<Stored> append(
-            Partition partition, Acks acks, int timeoutMs, RecordBatch batch) {
+            Partition partition, Acks acks, int timeoutMs, ProducedBatch batch) {
         if (link != null && link.unansweredCount == 0 && link.lastNumber >= MANY_SLOTS) {
             close();
         }
@@ -76,13 +76,13 @@ public final class Appends implements AutoCloseable {
     private final class Link extends ClientCall.Listener<ProduceResponse> {
         private final Map<Key, Slot> byKey = new HashMap<>();
         private final Map<Integer, Slot> byNumber = new HashMap<>();
-        private final ClientCall<ProduceRequest, ProduceResponse> call =
-                caller.stream(LogServiceGrpc.getProduceMethod(), this);
+        private final ClientCall<ProduceFrame, ProduceResponse> call =
+                caller.stream(ProduceFrame.METHOD, this);
         private int lastNumber;
         private int unansweredCount;
 
-        CompletableFuture<Stored> send(Key key, int timeoutMs, RecordBatch batch) {
-            ProduceRequest.Builder request = ProduceRequest.newBuilder().addBatches(batch);
+        CompletableFuture<Stored> send(Key key, int timeoutMs, ProducedBatch batch) {
+            ProduceRequest.Builder request = ProduceRequest.newBuilder();
             if (lastNumber == 0) {
                 call.request(1);
             }
@@ -101,7 +101,7 @@ public final class Appends implements AutoCloseable {
             CompletableFuture<Stored> stored = new CompletableFuture<>();
             slot.unanswered.add(stored);
             unansweredCount++;
-            call.sendMessage(request.setSlot(slot.number).build());
+            call.sendMessage(ProduceFrame.of(request.setSlot(slot.number).build(), batch));
             return stored;
         }
 

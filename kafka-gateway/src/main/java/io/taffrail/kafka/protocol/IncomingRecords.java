@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
-import io.taffrail.api.RecordBatchTranslator;
-import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.CorruptRecordsException;
+import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.RecordHeader;
 import java.io.ByteArrayOutputStream;
@@ -44,7 +43,7 @@ final class IncomingRecords {
      *
      * @param maxBytes maximum size of the records without compression
      */
-    static RecordBatch convert(MemoryRecords records, int maxBytes) throws RefusedException {
+    static ProducedBatch convert(MemoryRecords records, int maxBytes) throws RefusedException {
         ByteBuffer bytes = records.buffer().slice();
         if (bytes.remaining() <= MAGIC_OFFSET || bytes.get(MAGIC_OFFSET) != 2) {
             throw invalid("expected a batch of Kafka's format 2");
@@ -99,7 +98,8 @@ final class IncomingRecords {
     /**
      * Reads the records here, because Kafka's reader allocates as many headers as a record claims.
      */
-    private static RecordBatch build(DefaultRecordBatch batch, Compression codec, ByteBuffer plain)
+    private static ProducedBatch build(
+            DefaultRecordBatch batch, Compression codec, ByteBuffer plain)
             throws RefusedException, CharacterCodingException {
         int count = batch.countOrNull();
         if (count < 1
@@ -125,7 +125,7 @@ final class IncomingRecords {
         if (plain.hasRemaining()) {
             throw invalid("bytes follow the last record");
         }
-        return RecordBatchTranslator.toProto(builder.view());
+        return builder.view();
     }
 
     private static List<RecordHeader> headers(ByteBuffer plain)

@@ -2,13 +2,13 @@
 package io.taffrail.kafka.protocol;
 
 import io.taffrail.api.v1.Acks;
-import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.kafka.cluster.Appends;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Partition;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.ProducedBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,7 +75,7 @@ final class ProduceHandler {
                 throw new RefusedException(
                         LogFailure.of(LogError.UNKNOWN_TOPIC, "the partition is negative"));
             }
-            RecordBatch batch =
+            ProducedBatch batch =
                     IncomingRecords.convert(
                             data.records() instanceof MemoryRecords records
                                     ? records

@@ -99,7 +99,7 @@ class IncomingRecordsTest {
                                                                     DefaultRecordBatch.CRC_OFFSET,
                                                                     (int) checksum.getValue())),
                                                     MAX_BYTES)
-                                            .getRecordCount())
+                                            .recordCount())
                             .isEqualTo(2);
                 } catch (RefusedException e) {
                     refusals++;

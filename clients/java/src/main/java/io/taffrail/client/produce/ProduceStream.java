@@ -5,6 +5,7 @@ import static io.taffrail.model.Invariants.check;
 
 import io.grpc.Metadata;
 import io.taffrail.api.PartsCollector;
+import io.taffrail.api.ProduceFrame;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.api.v1.ProduceRequest;
@@ -41,7 +42,11 @@ final class ProduceStream {
         }
 
         void send(ProducedBatch batch, TraceHeader trace) {
-            sendSoon(ProduceFrame.of(number, batch, trace));
+            ProduceRequest.Builder fields = ProduceRequest.newBuilder().setSlot(number);
+            if (trace != null) {
+                fields.setTraceparent(trace.parent()).setTracestate(trace.state());
+            }
+            sendSoon(ProduceFrame.of(fields.build(), batch));
         }
 
         /** Lets the writer's open batch, which was started at this time, leave with the others. */

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.client.produce;
+package io.taffrail.api;
 
-import com.google.protobuf.CodedOutputStream;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor;
-import io.taffrail.api.Parts;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ProduceResponse;
@@ -16,7 +14,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -25,31 +22,26 @@ import java.util.List;
  * layout that its checksum covers. So the producer's checksum reaches every reader, and the records
  * are not copied into a message first.
  */
-final class ProduceFrame {
+public final class ProduceFrame {
     /** The Produce method with frames as requests. */
-    static final MethodDescriptor<ProduceFrame, ProduceResponse> METHOD =
+    public static final MethodDescriptor<ProduceFrame, ProduceResponse> METHOD =
             LogServiceGrpc.getProduceMethod().toBuilder(
                             new FrameMarshaller(),
                             LogServiceGrpc.getProduceMethod().getResponseMarshaller())
                     .build();
 
-    private static final int MOST_SLOT_BYTES = 6;
-
     private final byte[] head;
-    private final int headBytes;
     private final ProducedBatch batch; // null if there is none
     private final List<ProduceFrame> parts;
 
-    private ProduceFrame(
-            byte[] head, int headBytes, ProducedBatch batch, List<ProduceFrame> parts) {
+    private ProduceFrame(byte[] head, ProducedBatch batch, List<ProduceFrame> parts) {
         this.parts = parts;
         this.head = head;
-        this.headBytes = headBytes;
         this.batch = batch;
     }
 
-    int bytes() {
-        int bytes = headBytes + (batch == null ? 0 : batch.records().remaining());
+    public int bytes() {
+        int bytes = head.length + (batch == null ? 0 : batch.records().remaining());
         for (ProduceFrame part : parts) {
             bytes += Parts.bytesAsPart(part.bytes());
         }
@@ -57,7 +49,7 @@ final class ProduceFrame {
     }
 
     private void writeTo(OutputStream target) throws IOException {
-        target.write(head, 0, headBytes);
+        target.write(head);
         if (batch != null) {
             batch.writeRecords(target);
         }
@@ -68,50 +60,21 @@ final class ProduceFrame {
     }
 
     /** Encodes a request that consists of these {@link Parts}. */
-    static ProduceFrame ofParts(List<ProduceFrame> parts) {
-        return new ProduceFrame(new byte[0], 0, null, parts);
+    public static ProduceFrame ofParts(List<ProduceFrame> parts) {
+        return new ProduceFrame(new byte[0], null, parts);
     }
 
     /** Encodes a request without batches, for example to open a slot. */
-    static ProduceFrame of(ProduceRequest request) {
-        byte[] bytes = request.toByteArray();
-        return new ProduceFrame(bytes, bytes.length, null, List.of());
+    public static ProduceFrame of(ProduceRequest request) {
+        return new ProduceFrame(request.toByteArray(), null, List.of());
     }
 
-    /**
-     * Encodes a request that appends one batch to an open slot.
-     *
-     * @param trace trace context of the request, or null
-     */
-    static ProduceFrame of(int slot, ProducedBatch batch, TraceHeader trace) {
-        int traceBytes =
-                trace == null
-                        ? 0
-                        : CodedOutputStream.computeStringSize(
-                                        ProduceRequest.TRACEPARENT_FIELD_NUMBER, trace.parent())
-                                + CodedOutputStream.computeStringSize(
-                                        ProduceRequest.TRACESTATE_FIELD_NUMBER, trace.state());
-        byte[] head = new byte[MOST_SLOT_BYTES + traceBytes + RecordBatchLayout.HEADER_BYTES];
-        ByteBuffer buffer = ByteBuffer.wrap(head);
-        buffer.position(writeFields(slot, trace, head));
-        batch.writeHeader(buffer);
-        return new ProduceFrame(head, buffer.position(), batch, List.of());
-    }
-
-    private static int writeFields(int slot, TraceHeader trace, byte[] to) {
-        try {
-            CodedOutputStream out = CodedOutputStream.newInstance(to);
-            out.writeUInt32(ProduceRequest.SLOT_FIELD_NUMBER, slot);
-            if (trace != null) {
-                out.writeString(ProduceRequest.TRACEPARENT_FIELD_NUMBER, trace.parent());
-                if (!trace.state().isEmpty()) {
-                    out.writeString(ProduceRequest.TRACESTATE_FIELD_NUMBER, trace.state());
-                }
-            }
-            return out.getTotalBytesWritten();
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+    /** Encodes a request that has these fields, and then one batch. */
+    public static ProduceFrame of(ProduceRequest fields, ProducedBatch batch) {
+        byte[] bytes = fields.toByteArray();
+        ByteBuffer head = ByteBuffer.allocate(bytes.length + RecordBatchLayout.HEADER_BYTES);
+        batch.writeHeader(head.put(bytes));
+        return new ProduceFrame(head.array(), batch, List.of());
     }
 
     private static final class FrameMarshaller
