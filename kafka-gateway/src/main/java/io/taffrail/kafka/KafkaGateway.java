@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka;
 
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.taffrail.kafka.cluster.Brokers;
 import io.taffrail.kafka.coordinator.Coordinator;
@@ -30,6 +33,7 @@ public final class KafkaGateway implements AutoCloseable {
     private final GatewaySettings settings;
     private final GatewayFiles files;
     private final Memory memory;
+    private final EventLoopGroup threads;
     private final Listener listener;
     private final Gateways gateways;
     private final Brokers brokers;
@@ -44,17 +48,23 @@ public final class KafkaGateway implements AutoCloseable {
             GatewaySettings settings,
             GatewayFiles files,
             Memory memory,
+            EventLoopGroup threads,
             Listener listener,
             HostPort own) {
         this.settings = settings;
         this.files = files;
         this.memory = memory;
+        this.threads = threads;
         this.listener = listener;
         this.gateways =
                 new Gateways(
                         settings.gateways().isEmpty() ? List.of(own) : settings.gateways(), own);
         this.brokers =
-                new Brokers(settings.bootstrap(), files.clusterTls(), memory.maxRequestBytes());
+                new Brokers(
+                        settings.bootstrap(),
+                        files.clusterTls(),
+                        memory.maxRequestBytes(),
+                        threads);
         this.coordinator =
                 new Coordinator(
                         own.toString(), memory.groupBytes(), GroupReports::members, groupThread);
@@ -75,7 +85,12 @@ public final class KafkaGateway implements AutoCloseable {
         InetSocketAddress address = resolve(settings);
         GatewayFiles files = GatewayFiles.load(settings);
         Memory memory = new Memory(Runtime.getRuntime().maxMemory());
-        Listener listener = new Listener(memory, files.listenerTls());
+        EventLoopGroup threads =
+                new MultiThreadIoEventLoopGroup(
+                        memory.threads(Runtime.getRuntime().availableProcessors()),
+                        new DefaultThreadFactory("kafka", true),
+                        NioIoHandler.newFactory());
+        Listener listener = new Listener(memory, files.listenerTls(), threads);
         try {
             int port = listener.bind(address);
             KafkaGateway gateway =
@@ -83,14 +98,20 @@ public final class KafkaGateway implements AutoCloseable {
                             settings,
                             files,
                             memory,
+                            threads,
                             listener,
                             settings.advertised().orElse(settings.listen().withPort(port)));
             gateway.serve();
             return gateway;
         } catch (IOException | RuntimeException e) {
-            listener.close();
+            stop(threads);
             throw e;
         }
+    }
+
+    /** Stops the threads, which closes their sockets. */
+    private static void stop(EventLoopGroup threads) {
+        threads.shutdownGracefully(100, 2_000, TimeUnit.MILLISECONDS).awaitUninterruptibly();
     }
 
     private static InetSocketAddress resolve(GatewaySettings settings) {
@@ -155,6 +176,7 @@ public final class KafkaGateway implements AutoCloseable {
             coordinator.releaseAll().completeOnTimeout(null, RELEASE_S, TimeUnit.SECONDS).join();
             upkeep.shutdownNow();
             brokers.close();
+            stop(threads);
             groupThread.shutdownNow();
             closed.countDown();
         }

@@ -3,14 +3,22 @@ package io.taffrail.kafka.cluster;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.Reconnection;
 import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.model.HostPort;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -28,32 +36,56 @@ public final class Brokers implements AutoCloseable {
     /** Fixed, because a stream that is not read holds this much. */
     private static final int WINDOW_BYTES = 2 << 20;
 
-    /** Records have a connection of their own, so that they do not delay leases and commits. */
-    record Broker(ManagedChannel calls, ManagedChannel records) {
+    /**
+     * Connections to one broker. Records have their own, so that they do not delay leases and
+     * commits.
+     *
+     * @param records a connection on each thread of the clients, because a change of thread costs a
+     *     fifth of the gateway's CPU time
+     */
+    record Broker(ManagedChannel calls, Map<Executor, ManagedChannel> records) {
         private boolean isConnected() {
             return calls.getState(false) == ConnectivityState.READY;
         }
 
         private Stream<ManagedChannel> channels() {
-            return Stream.of(calls, records);
+            return Stream.concat(Stream.of(calls), records.values().stream());
         }
     }
 
     private final List<Broker> all;
     private int current;
 
-    public Brokers(List<HostPort> addresses, Optional<SslContext> tls, int maxMessageBytes) {
+    /** Creates the connections without opening them. The threads must run until {@link #close}. */
+    public Brokers(
+            List<HostPort> addresses,
+            Optional<SslContext> tls,
+            int maxMessageBytes,
+            EventLoopGroup threads) {
         this.all =
                 addresses.stream()
                         .map(
                                 address ->
-                                        new Broker(
-                                                open(address, tls, maxMessageBytes),
-                                                open(address, tls, maxMessageBytes)))
+                                        broker(
+                                                () -> channel(address, tls, maxMessageBytes),
+                                                threads))
                         .toList();
     }
 
-    private static ManagedChannel open(
+    private static Broker broker(Supplier<NettyChannelBuilder> channels, EventLoopGroup threads) {
+        Map<Executor, ManagedChannel> records = new HashMap<>();
+        for (Executor thread : threads) {
+            records.put(
+                    thread,
+                    channels.get()
+                            .eventLoopGroup((EventLoop) thread)
+                            .channelType(NioSocketChannel.class)
+                            .build());
+        }
+        return new Broker(channels.get().build(), Map.copyOf(records));
+    }
+
+    private static NettyChannelBuilder channel(
             HostPort address, Optional<SslContext> tls, int maxMessageBytes) {
         return SocketOptions.channel(address, tls)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
@@ -62,8 +94,7 @@ public final class Brokers implements AutoCloseable {
                 .flowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(maxMessageBytes)
                 .keepAliveTime(KEEP_ALIVE_S, TimeUnit.SECONDS)
-                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_S, TimeUnit.SECONDS)
-                .build();
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_S, TimeUnit.SECONDS);
     }
 
     /** Opens the connections that are missing. Called about once a second. */

@@ -105,9 +105,12 @@ public final class Caller {
         return result;
     }
 
-    /** Opens a stream of records. The caller requests its responses. */
+    /**
+     * Opens a stream of records, on the thread of a client's connection. The caller requests its
+     * responses.
+     */
     <Q, R> ClientCall<Q, R> stream(MethodDescriptor<Q, R> method, ClientCall.Listener<R> listener) {
-        ClientCall<Q, R> call = brokers.current().records().newCall(method, options());
+        ClientCall<Q, R> call = brokers.current().records().get(thread).newCall(method, options());
         call.start(listener, headers());
         return call;
     }

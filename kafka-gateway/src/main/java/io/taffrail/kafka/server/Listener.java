@@ -2,42 +2,39 @@
 package io.taffrail.kafka.server;
 
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import io.taffrail.kafka.memory.Memory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Server socket, with the threads of its connections. Thread-safe. */
+/** Server socket, with its connections. Thread-safe. */
 public final class Listener implements AutoCloseable {
     private final Memory memory;
     private final Optional<SslContext> tls;
     private final EventLoopGroup threads;
+    private final ChannelGroup open;
     private final Semaphore connections;
     private volatile Function<Channel, Conversation> conversations; // null until it accepts
     private Channel socket; // null until it is bound
 
-    public Listener(Memory memory, Optional<SslContext> tls) {
+    public Listener(Memory memory, Optional<SslContext> tls, EventLoopGroup threads) {
         this.memory = memory;
         this.tls = tls;
-        this.threads =
-                new MultiThreadIoEventLoopGroup(
-                        memory.threads(Runtime.getRuntime().availableProcessors()),
-                        new DefaultThreadFactory("kafka", true),
-                        NioIoHandler.newFactory());
+        this.threads = threads;
+        this.open = new DefaultChannelGroup(threads.next(), /* stayClosed= */ true);
         this.connections = new Semaphore(memory.maxConnections());
     }
 
@@ -49,6 +46,9 @@ public final class Listener implements AutoCloseable {
                         .channel(NioServerSocketChannel.class)
                         .option(ChannelOption.AUTO_READ, false)
                         .childOption(ChannelOption.SO_KEEPALIVE, true)
+                        // Netty's default frees and allocates the memory of large responses all the
+                        // time.
+                        .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
                         .childOption(
                                 ChannelOption.RECVBUF_ALLOCATOR,
                                 new AdaptiveRecvByteBufAllocator(64, 2048, 64 << 10))
@@ -71,6 +71,7 @@ public final class Listener implements AutoCloseable {
                     bound.cause());
         }
         socket = bound.channel();
+        open.add(socket);
         return ((InetSocketAddress) socket.localAddress()).getPort();
     }
 
@@ -87,11 +88,12 @@ public final class Listener implements AutoCloseable {
         var unused = channel.closeFuture().addListener(closed -> connections.release());
         tls.ifPresent(context -> channel.pipeline().addLast(context.newHandler(channel.alloc())));
         channel.pipeline().addLast(new Connection(channel, conversations.apply(channel), memory));
+        open.add(channel);
     }
 
-    /** Closes all connections. */
+    /** Closes the socket and all connections. */
     @Override
     public void close() {
-        threads.shutdownGracefully(100, 2_000, TimeUnit.MILLISECONDS).awaitUninterruptibly();
+        open.close().awaitUninterruptibly();
     }
 }
