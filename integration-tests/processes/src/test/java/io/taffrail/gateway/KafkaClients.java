@@ -77,6 +77,15 @@ record KafkaClients(Map<String, Object> common) {
         }
     }
 
+    static double metric(KafkaProducer<?, ?> producer, String name) {
+        return (double)
+                producer.metrics().values().stream()
+                        .filter(metric -> metric.metricName().name().equals(name))
+                        .findFirst()
+                        .orElseThrow()
+                        .metricValue();
+    }
+
     /** Polls until it has at least so many records. */
     static List<ConsumerRecord<String, String>> read(
             KafkaConsumer<String, String> consumer, int count) throws Exception {

@@ -9,6 +9,7 @@ import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Taffrail;
 import io.taffrail.node.security.SecuredNode;
 import io.taffrail.workload.Deadline;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -93,7 +95,11 @@ class SecuredGatewayIT {
     }
 
     private static String token(String subject) throws Exception {
-        return Files.readString(node.token(subject).tokenFile().orElseThrow()).strip();
+        return text(node.token(subject));
+    }
+
+    private static String text(Credentials token) throws IOException {
+        return Files.readString(token.tokenFile().orElseThrow()).strip();
     }
 
     @Test
@@ -147,7 +153,8 @@ class SecuredGatewayIT {
 
     @Test
     void aBearerTokenIsSentAgainBeforeItExpires() throws Exception {
-        Path file = node.token("brief", Instant.now().plusSeconds(8)).tokenFile().orElseThrow();
+        // Every token is brief, because the client may get its second one before it connects.
+        Callable<String> issuer = () -> text(node.token("brief", Instant.now().plusSeconds(8)));
         node.createTopics("renewed");
         node.allow("token:brief write topic:renewed");
         KafkaClients brief =
@@ -155,9 +162,9 @@ class SecuredGatewayIT {
                         "sasl.mechanism",
                         "OAUTHBEARER",
                         "sasl.login.callback.handler.class",
-                        TokenFromFile.class,
-                        "sasl.oauthbearer.token.endpoint.url",
-                        file.toString(),
+                        IssuedTokens.class,
+                        IssuedTokens.ISSUER,
+                        issuer,
                         "sasl.login.refresh.min.period.seconds",
                         "1",
                         "sasl.login.refresh.buffer.seconds",
@@ -166,22 +173,13 @@ class SecuredGatewayIT {
                         "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required;");
 
         try (KafkaProducer<String, String> producer = brief.producer()) {
-            node.token("brief");
             Deadline.await(
                     "the connection has authenticated again",
                     () ->
                             producer.send(new ProducerRecord<>("renewed", "tick")).get().hasOffset()
-                                    && producer.metrics().entrySet().stream()
-                                            .anyMatch(
-                                                    metric ->
-                                                            metric.getKey()
-                                                                            .name()
-                                                                            .equals(
-                                                                                    "successful-reauthentication-total")
-                                                                    && (double)
-                                                                                    metric.getValue()
-                                                                                            .metricValue()
-                                                                            > 0));
+                                    && KafkaClients.metric(
+                                                    producer, "successful-reauthentication-total")
+                                            > 0);
             assertThat(producer.send(new ProducerRecord<>("renewed", "tock")).get().hasOffset())
                     .isTrue();
         }

@@ -4,12 +4,10 @@ package io.taffrail.gateway;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.text.ParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.login.AppConfigurationEntry;
 import org.apache.kafka.common.security.auth.AuthenticateCallbackHandler;
@@ -17,7 +15,10 @@ import org.apache.kafka.common.security.oauthbearer.OAuthBearerToken;
 import org.apache.kafka.common.security.oauthbearer.OAuthBearerTokenCallback;
 
 /** Source of tokens for Kafka's client. Its own needs a further library. */
-public final class TokenFromFile implements AuthenticateCallbackHandler {
+public final class IssuedTokens implements AuthenticateCallbackHandler {
+    /** Name of the client's setting whose value is a {@link Callable} that returns a new token. */
+    static final String ISSUER = "test.token.issuer";
+
     private record Token(
             String value,
             Set<String> scope,
@@ -26,19 +27,19 @@ public final class TokenFromFile implements AuthenticateCallbackHandler {
             Long startTimeMs)
             implements OAuthBearerToken {}
 
-    private Path file;
+    private Callable<?> issuer;
 
     @Override
     public void configure(
             Map<String, ?> settings, String mechanism, List<AppConfigurationEntry> entries) {
-        file = Path.of((String) settings.get("sasl.oauthbearer.token.endpoint.url"));
+        issuer = (Callable<?>) settings.get(ISSUER);
     }
 
     @Override
     public void handle(Callback[] callbacks) throws IOException {
         if (callbacks[0] instanceof OAuthBearerTokenCallback wish) {
-            String token = Files.readString(file).strip();
             try {
+                String token = (String) issuer.call();
                 JWTClaimsSet claims = SignedJWT.parse(token).getJWTClaimsSet();
                 wish.token(
                         new Token(
@@ -47,7 +48,7 @@ public final class TokenFromFile implements AuthenticateCallbackHandler {
                                 claims.getExpirationTime().toInstant().toEpochMilli(),
                                 claims.getSubject(),
                                 null));
-            } catch (ParseException e) {
+            } catch (Exception e) {
                 throw new IOException(e);
             }
         }
