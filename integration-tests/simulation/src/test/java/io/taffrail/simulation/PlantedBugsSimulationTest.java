@@ -53,19 +53,19 @@ final class PlantedBugsSimulationTest {
      */
     private static long knownSeed(PlantedBug bug) {
         return switch (bug) {
-            case STALE_ACKNOWLEDGEMENT -> 77;
+            case STALE_ACKNOWLEDGEMENT -> 101;
             case DUPLICATE_ANSWERED_EARLY -> 2;
             case TORN_TAIL_TAKEN_FOR_HARMLESS -> 13;
-            case TOMBSTONES_WAIT_FOR_NOBODY -> 14;
-            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 2;
-            case HIGH_WATERMARK_OF_THE_COMMITTED_ISR -> 3;
+            case TOMBSTONES_WAIT_FOR_NOBODY -> 5;
+            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 5;
             case JOINS_BEFORE_IT_HAS_EVERYTHING -> 4;
-            case NO_FSYNC_AFTER_RECOVERY -> 12;
-            case COMMITTED_RECORDS_TRUNCATED -> 35;
-            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> 26;
-            case ACKNOWLEDGED_BEFORE_FSYNC -> 2;
-            case BROKER_EPOCH_IGNORED -> 41;
-            case ISR_RACES_WITH_MIN_ISR -> 4;
+            case NO_FSYNC_AFTER_RECOVERY -> 5;
+            case COMMITTED_RECORDS_TRUNCATED -> 11;
+            case ACKNOWLEDGED_BEFORE_FSYNC -> 5;
+            case BROKER_EPOCH_IGNORED -> 13;
+            case ISR_RACES_WITH_MIN_ISR -> 3;
+            case LEADER_EPOCH_IGNORED -> 47;
+            case NO_TRUNCATION -> 4;
             default -> 1;
         };
     }
