@@ -5,6 +5,7 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.PartitionLeader;
 import io.taffrail.api.v1.TopicLeaders;
+import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Topics;
 import io.taffrail.kafka.coordinator.Gateways;
@@ -30,6 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
  * partition.
  */
 final class MetadataHandler {
+    private static final short FIRST_VERSION_WITH_NULL_NAMES = 12;
 
     private MetadataHandler() {}
 
@@ -69,20 +71,9 @@ final class MetadataHandler {
                                                         thrown == null
                                                                 ? names.add(found.getTopic())
                                                                 : refused.add(
-                                                                        failed(
-                                                                                        call
-                                                                                                                .version()
-                                                                                                        >= 12
-                                                                                                ? null
-                                                                                                : "",
-                                                                                        TopicIds
-                                                                                                .errorOf(
-                                                                                                        Failures
-                                                                                                                .of(
-                                                                                                                        thrown)))
-                                                                                .setTopicId(
-                                                                                        topic
-                                                                                                .topicId()))))
+                                                                        notFound(
+                                                                                call, topic,
+                                                                                thrown))))
                 .thenCompose(resolved -> describe(call, names.stream().distinct().toList()))
                 .thenCompose(
                         response ->
@@ -98,46 +89,37 @@ final class MetadataHandler {
 
     private static CompletableFuture<MetadataResponseData> describe(Call call, List<String> names) {
         return Topics.leaders(call.caller(), names)
-                .thenApply(
-                        state -> {
-                            MetadataResponseData response =
-                                    new MetadataResponseData()
-                                            .setClusterId(state.getClusterId())
-                                            .setControllerId(call.gateways().self().id());
-                            Map<String, TopicLeaders> found = new HashMap<>();
-                            state.getTopicsList()
-                                    .forEach(topic -> found.put(topic.getTopic(), topic));
-                            Set<String> denied = Set.copyOf(state.getDeniedTopicsList());
-                            Set<Gateways.Node> brokers =
-                                    new LinkedHashSet<>(call.gateways().alive());
-                            for (String name : names) {
-                                response.topics()
-                                        .add(
-                                                found.containsKey(name)
-                                                        ? topic(
-                                                                found.get(name),
-                                                                call.gateways(),
-                                                                brokers)
-                                                        : failed(
-                                                                name,
-                                                                denied.contains(name)
-                                                                        ? Errors
-                                                                                .TOPIC_AUTHORIZATION_FAILED
-                                                                        : Errors
-                                                                                .UNKNOWN_TOPIC_OR_PARTITION));
-                            }
-                            brokers.forEach(
-                                    node ->
-                                            response.brokers()
-                                                    .add(
-                                                            new MetadataResponseBroker()
-                                                                    .setNodeId(node.id())
-                                                                    .setHost(node.address().host())
-                                                                    .setPort(
-                                                                            node.address()
-                                                                                    .port())));
-                            return response;
-                        });
+                .thenApply(state -> response(names, state, call.gateways()));
+    }
+
+    private static MetadataResponseData response(
+            List<String> names, WatchTopicsResponse state, Gateways gateways) {
+        MetadataResponseData response =
+                new MetadataResponseData()
+                        .setClusterId(state.getClusterId())
+                        .setControllerId(gateways.self().id());
+        Map<String, TopicLeaders> found = new HashMap<>();
+        state.getTopicsList().forEach(topic -> found.put(topic.getTopic(), topic));
+        Set<String> denied = Set.copyOf(state.getDeniedTopicsList());
+        Set<Gateways.Node> brokers = new LinkedHashSet<>(gateways.alive());
+        for (String name : names) {
+            if (found.containsKey(name)) {
+                response.topics().add(topic(found.get(name), gateways, brokers));
+            } else if (denied.contains(name)) {
+                response.topics().add(failed(name, Errors.TOPIC_AUTHORIZATION_FAILED));
+            } else {
+                response.topics().add(failed(name, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+            }
+        }
+        brokers.forEach(node -> response.brokers().add(broker(node)));
+        return response;
+    }
+
+    private static MetadataResponseBroker broker(Gateways.Node node) {
+        return new MetadataResponseBroker()
+                .setNodeId(node.id())
+                .setHost(node.address().host())
+                .setPort(node.address().port());
     }
 
     /**
@@ -175,6 +157,12 @@ final class MetadataHandler {
         return new MetadataResponseTopic().setName(name).setErrorCode(error.code());
     }
 
+    private static MetadataResponseTopic notFound(
+            Call call, MetadataRequestTopic byId, Throwable thrown) {
+        String name = call.version() >= FIRST_VERSION_WITH_NULL_NAMES ? null : "";
+        return failed(name, TopicIds.errorOf(Failures.of(thrown))).setTopicId(byId.topicId());
+    }
+
     /** Creates the unknown topics with the cluster's defaults. The client asks again for them. */
     private static CompletableFuture<MetadataResponseData> createMissing(
             Call call, MetadataResponseData response) {
@@ -185,37 +173,23 @@ final class MetadataHandler {
                                         topic.errorCode()
                                                 == Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
                         .toList();
-        return call.each(
-                        missing,
-                        topic ->
-                                call.caller()
-                                        .call(
-                                                AdminServiceGrpc.getCreateTopicMethod(),
-                                                CreateTopicRequest.newBuilder()
-                                                        .setTopic(topic.name())
-                                                        .build())
-                                        .handle(
-                                                (created, thrown) -> {
-                                                    Errors error =
-                                                            thrown == null
-                                                                    ? Errors.NONE
-                                                                    : KafkaErrors.ofTopic(
-                                                                            Failures.of(thrown));
-                                                    boolean asksAgain =
-                                                            error == Errors.NONE
-                                                                    || error
-                                                                            == Errors
-                                                                                    .TOPIC_ALREADY_EXISTS
-                                                                    || error
-                                                                            == Errors
-                                                                                    .REQUEST_TIMED_OUT;
-                                                    return topic.setErrorCode(
-                                                            (asksAgain
-                                                                            ? Errors
-                                                                                    .LEADER_NOT_AVAILABLE
-                                                                            : error)
-                                                                    .code());
-                                                }))
-                .thenApply(done -> response);
+        return call.each(missing, topic -> create(call, topic)).thenApply(done -> response);
+    }
+
+    private static CompletableFuture<MetadataResponseTopic> create(
+            Call call, MetadataResponseTopic topic) {
+        CreateTopicRequest request = CreateTopicRequest.newBuilder().setTopic(topic.name()).build();
+        return call.caller()
+                .call(AdminServiceGrpc.getCreateTopicMethod(), request)
+                .thenApply(created -> Errors.NONE)
+                .exceptionally(thrown -> KafkaErrors.ofTopic(Failures.of(thrown)))
+                .thenApply(error -> topic.setErrorCode(afterCreation(error).code()));
+    }
+
+    private static Errors afterCreation(Errors result) {
+        return switch (result) {
+            case NONE, TOPIC_ALREADY_EXISTS, REQUEST_TIMED_OUT -> Errors.LEADER_NOT_AVAILABLE;
+            default -> result;
+        };
     }
 }

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import com.google.common.collect.Lists;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.Position;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Groups;
 import io.taffrail.kafka.cluster.Partition;
-import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
+import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
@@ -43,27 +45,22 @@ final class OffsetFetchHandler {
                         .setTopics(
                                 request.topics() == null
                                         ? null
-                                        : request.topics().stream()
-                                                .map(
-                                                        topic ->
-                                                                new OffsetFetchRequestTopics()
-                                                                        .setName(topic.name())
-                                                                        .setPartitionIndexes(
-                                                                                topic
-                                                                                        .partitionIndexes()))
-                                                .toList());
+                                        : Lists.transform(
+                                                request.topics(), OffsetFetchHandler::inNewForm));
         return fetch(call, only)
                 .thenApply(
-                        group ->
-                                response.setErrorCode(group.errorCode())
-                                        .setTopics(
-                                                group.topics().stream()
-                                                        .map(
-                                                                topic ->
-                                                                        inOldForm(
-                                                                                topic,
-                                                                                group.errorCode()))
-                                                        .toList()));
+                        group -> {
+                            for (OffsetFetchResponseTopics topic : group.topics()) {
+                                response.topics().add(inOldForm(topic, group.errorCode()));
+                            }
+                            return response.setErrorCode(group.errorCode());
+                        });
+    }
+
+    private static OffsetFetchRequestTopics inNewForm(OffsetFetchRequestTopic topic) {
+        return new OffsetFetchRequestTopics()
+                .setName(topic.name())
+                .setPartitionIndexes(topic.partitionIndexes());
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> fetch(
@@ -72,60 +69,41 @@ final class OffsetFetchHandler {
         return call.coordinator()
                 .afterCommits(group.groupId())
                 .thenCompose(done -> Groups.positions(caller, group.groupId()))
-                .handle(
-                        (positions, thrown) -> {
-                            Map<Partition, GroupPosition> stored = new HashMap<>();
-                            Map<String, List<Integer>> wanted = new LinkedHashMap<>();
-                            for (GroupPosition position :
-                                    thrown == null ? positions : List.<GroupPosition>of()) {
-                                stored.put(
-                                        new Partition(position.getTopic(), position.getPartition()),
-                                        position);
-                                if (group.topics() == null) {
-                                    wanted.computeIfAbsent(
-                                                    position.getTopic(), name -> new ArrayList<>())
-                                            .add(position.getPartition());
-                                }
-                            }
-                            if (group.topics() != null) {
-                                group.topics()
-                                        .forEach(
-                                                topic ->
-                                                        wanted.computeIfAbsent(
-                                                                        topic.name(),
-                                                                        name -> new ArrayList<>())
-                                                                .addAll(topic.partitionIndexes()));
-                            }
-                            OffsetFetchResponseGroup answer =
-                                    new OffsetFetchResponseGroup()
-                                            .setGroupId(group.groupId())
-                                            .setErrorCode(
-                                                    (thrown == null
-                                                                    ? Errors.NONE
-                                                                    : KafkaErrors.ofGroup(
-                                                                            Failures.of(thrown)))
-                                                            .code());
-                            wanted.forEach(
-                                    (topic, partitions) ->
-                                            answer.topics()
-                                                    .add(
-                                                            new OffsetFetchResponseTopics()
-                                                                    .setName(topic)
-                                                                    .setPartitions(
-                                                                            partitions.stream()
-                                                                                    .distinct()
-                                                                                    .map(
-                                                                                            number ->
-                                                                                                    partition(
-                                                                                                            number,
-                                                                                                            stored
-                                                                                                                    .get(
-                                                                                                                            new Partition(
-                                                                                                                                    topic,
-                                                                                                                                    number))))
-                                                                                    .toList())));
-                            return answer;
-                        });
+                .thenApply(positions -> describe(group, positions, Errors.NONE))
+                .exceptionally(
+                        thrown ->
+                                describe(
+                                        group,
+                                        List.of(),
+                                        KafkaErrors.ofGroup(Failures.of(thrown))));
+    }
+
+    private static OffsetFetchResponseGroup describe(
+            OffsetFetchRequestGroup group, List<GroupPosition> positions, Errors error) {
+        Map<Partition, GroupPosition> stored = new LinkedHashMap<>();
+        for (GroupPosition position : positions) {
+            stored.put(new Partition(position.getTopic(), position.getPartition()), position);
+        }
+        Map<String, OffsetFetchResponseTopics> topics = new LinkedHashMap<>();
+        for (Partition wanted : group.topics() == null ? stored.keySet() : named(group)) {
+            topics.computeIfAbsent(
+                            wanted.topic(), name -> new OffsetFetchResponseTopics().setName(name))
+                    .partitions()
+                    .add(partition(wanted.number(), stored.get(wanted)));
+        }
+        return new OffsetFetchResponseGroup()
+                .setGroupId(group.groupId())
+                .setErrorCode(error.code())
+                .setTopics(List.copyOf(topics.values()));
+    }
+
+    private static Set<Partition> named(OffsetFetchRequestGroup group) {
+        Set<Partition> partitions = new LinkedHashSet<>();
+        for (OffsetFetchRequestTopics topic : group.topics()) {
+            topic.partitionIndexes()
+                    .forEach(number -> partitions.add(new Partition(topic.name(), number)));
+        }
+        return partitions;
     }
 
     private static OffsetFetchResponsePartitions partition(int number, GroupPosition storedOrNull) {
