@@ -17,7 +17,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -42,10 +47,11 @@ class DevClusterIT {
     void continuesWithItsData() throws Exception {
         Path file = folder.resolve("lines.txt");
         SampleFile.write(file, BYTES, 7);
-        try (Running cluster = start("--nodes", Integer.toString(NODES))) {
+        try (Running cluster = start("--nodes", Integer.toString(NODES), "--kafka")) {
             operator.done("topic", "create", "orders", "--replication-factor", NODES);
             operator.done("produce", "orders", file);
             assertStored(file);
+            assertThat(topicsAtGateway(cluster)).containsExactly("orders");
             stop(cluster);
         }
         try (Running again = start()) {
@@ -66,6 +72,15 @@ class DevClusterIT {
             assertThat(operator.run("topic", "list").err()).contains("this node serves only TLS");
             as("app", "topic", "create", "orders").requireDone();
             stop(again);
+        }
+    }
+
+    private static Set<String> topicsAtGateway(Running cluster) throws Exception {
+        Matcher address =
+                Pattern.compile("Kafka gateway on (\\S+)").matcher(Files.readString(cluster.err()));
+        assertThat(address.find()).as("it prints the gateway's address").isTrue();
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", address.group(1)))) {
+            return admin.listTopics().names().get();
         }
     }
 
