@@ -23,14 +23,18 @@ import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
@@ -142,6 +146,47 @@ class KafkaGatewayIT {
                     .containsExactly(
                             tuple(0L, "key".getBytes(UTF_8), "value".getBytes(UTF_8), 17L, headers),
                             tuple(1L, "key".getBytes(UTF_8), null, 18L, headers));
+        }
+    }
+
+    @Test
+    void aBatchThatFillsTheTopicsLimitIsStoredWhole() throws Exception {
+        kafka.createTopic("g-full", 1, Map.of("max.message.bytes", "20000"));
+        List<Header> headers = Collections.nCopies(5, new RecordHeader("a", new byte[1]));
+        List<String> values = IntStream.range(0, 2_000).mapToObj(Integer::toString).toList();
+        try (KafkaProducer<String, String> producer =
+                        kafka.producer("batch.size", 20_000, "linger.ms", 1_000);
+                KafkaConsumer<String, String> reader = kafka.reader("g-full")) {
+            for (String value : values) {
+                var unused =
+                        producer.send(new ProducerRecord<>("g-full", 0, "key", value, headers));
+            }
+            assertThat(KafkaClients.read(reader, values.size()))
+                    .extracting(ConsumerRecord::value)
+                    .isEqualTo(values);
+            assertThat(KafkaClients.metric(producer, "batch-split-total")).isZero();
+        }
+    }
+
+    @Test
+    void aGatewayThatIsStoppedReturnsItsLeases() throws Exception {
+        kafka.createTopic("g-stop", 1, Map.of());
+        try (GatewayProcess stopped = GatewayProcess.start(taffrail);
+                KafkaProducer<String, String> producer = stopped.clients().producer()) {
+            KafkaConsumer<String, String> member = stopped.clients().consumer("group.id", "g-stop");
+            try {
+                producer.send(new ProducerRecord<>("g-stop", "last")).get();
+                member.subscribe(List.of("g-stop"));
+                KafkaClients.read(member, 1);
+                member.commitSync();
+
+                stopped.running().signal("TERM");
+
+                assertThat(stopped.running().await().err()).doesNotContain("ERROR", "Exception");
+                assertThat(own.admin().describeGroup("g-stop").get().members()).isEmpty();
+            } finally {
+                member.close(CloseOptions.timeout(Duration.ZERO));
+            }
         }
     }
 

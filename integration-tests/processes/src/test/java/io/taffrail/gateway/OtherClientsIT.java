@@ -89,6 +89,14 @@ class OtherClientsIT {
     }
 
     @Test
+    void kcatWritesFullBatchesOfRecordsWithHeaders() throws Exception {
+        Command.of("kcat", "-V").runToInstall();
+        shell("head -c 6000000 /dev/urandom | base64 -w 70 >lines");
+        shell("kcat -b $GATEWAY -P -t full -p 0 -H trace=1 -H app=x -H v=2 -l lines");
+        assertThat(shell("kcat -b $GATEWAY -C -t full -e -q | cmp - lines")).isEmpty();
+    }
+
+    @Test
     void confluentKafkaWritesAndReadsInGroups() throws Exception {
         Command.of("python3", "-m", "venv", folder).runToInstall();
         Command.of(

@@ -6,13 +6,13 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.taffrail.api.ProduceFrame;
 import io.taffrail.api.v1.Acks;
+import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ProduceResponse;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.batch.ProducedBatch;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -38,7 +38,11 @@ public final class Appends implements AutoCloseable {
         final Key key;
         final int number;
         final Deque<CompletableFuture<Stored>> unanswered = new ArrayDeque<>(2);
-        boolean usesAppendTime;
+
+        /** Batches that wait for {@link #opened}, which has the topic's limit. */
+        final Deque<ConvertedBatch> unsent = new ArrayDeque<>(1);
+
+        Opened opened; // null until the broker has answered
 
         Slot(Key key, int number) {
             this.key = key;
@@ -55,7 +59,7 @@ public final class Appends implements AutoCloseable {
 
     /** Appends a batch after all earlier ones of its partition. */
     public CompletableFuture<Stored> append(
-            Partition partition, Acks acks, int timeoutMs, ProducedBatch batch) {
+            Partition partition, Acks acks, int timeoutMs, ConvertedBatch batch) {
         if (link != null && link.unansweredCount == 0 && link.lastNumber >= MANY_SLOTS) {
             close();
         }
@@ -81,28 +85,40 @@ public final class Appends implements AutoCloseable {
         private int lastNumber;
         private int unansweredCount;
 
-        CompletableFuture<Stored> send(Key key, int timeoutMs, ProducedBatch batch) {
-            ProduceRequest.Builder request = ProduceRequest.newBuilder();
-            if (lastNumber == 0) {
-                call.request(1);
-            }
-            Slot slot = byKey.get(key);
-            if (slot == null) {
-                // Never the number of a closed slot, for which requests may still be in flight.
-                slot = new Slot(key, ++lastNumber);
-                byKey.put(key, slot);
-                byNumber.put(slot.number, slot);
-                request.getOpenBuilder()
-                        .setTopic(key.partition.topic())
-                        .setPartition(key.partition.number())
-                        .setAcks(key.acks)
-                        .setTimeoutMs(timeoutMs);
-            }
+        CompletableFuture<Stored> send(Key key, int timeoutMs, ConvertedBatch batch) {
+            Slot slot = byKey.computeIfAbsent(key, absent -> open(absent, timeoutMs));
             CompletableFuture<Stored> stored = new CompletableFuture<>();
             slot.unanswered.add(stored);
             unansweredCount++;
-            call.sendMessage(ProduceFrame.of(request.setSlot(slot.number).build(), batch));
+            slot.unsent.add(batch);
+            sendIfOpen(slot);
             return stored;
+        }
+
+        private Slot open(Key key, int timeoutMs) {
+            if (lastNumber == 0) {
+                call.request(1);
+            }
+            // Never the number of a closed slot, for which requests may still be in flight.
+            Slot slot = new Slot(key, ++lastNumber);
+            byNumber.put(slot.number, slot);
+            ProduceRequest.Builder request = ProduceRequest.newBuilder().setSlot(slot.number);
+            request.getOpenBuilder()
+                    .setTopic(key.partition.topic())
+                    .setPartition(key.partition.number())
+                    .setAcks(key.acks)
+                    .setTimeoutMs(timeoutMs);
+            call.sendMessage(ProduceFrame.of(request.build()));
+            return slot;
+        }
+
+        private void sendIfOpen(Slot slot) {
+            while (slot.opened != null && !slot.unsent.isEmpty() && link == this) {
+                call.sendMessage(
+                        ProduceFrame.of(
+                                ProduceRequest.newBuilder().setSlot(slot.number).build(),
+                                slot.unsent.remove().within(slot.opened.getMaxBatchBytes())));
+            }
         }
 
         @Override
@@ -110,12 +126,13 @@ public final class Appends implements AutoCloseable {
             call.request(1);
             Slot about = byNumber.get(response.getSlot());
             if (about != null && response.hasOpened()) {
-                about.usesAppendTime = response.getOpened().getUsesAppendTime();
+                about.opened = response.getOpened();
+                sendIfOpen(about);
             }
             for (ProduceAck ack : response.getAcksList()) {
                 Slot slot = byNumber.get(ack.getSlot());
                 unansweredCount--;
-                slot.unanswered.remove().complete(new Stored(ack, slot.usesAppendTime));
+                slot.unanswered.remove().complete(new Stored(ack, slot.opened.getUsesAppendTime()));
             }
             if (about != null && response.hasClosed()) {
                 end(about, Failures.of(response.getClosed()));

@@ -3,12 +3,12 @@ package io.taffrail.kafka.protocol;
 
 import io.taffrail.api.v1.Acks;
 import io.taffrail.kafka.cluster.Appends;
+import io.taffrail.kafka.cluster.ConvertedBatch;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Partition;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.batch.ProducedBatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -75,12 +75,12 @@ final class ProduceHandler {
                 throw new RefusedException(
                         LogFailure.of(LogError.UNKNOWN_TOPIC, "the partition is negative"));
             }
-            ProducedBatch batch =
-                    IncomingRecords.convert(
-                            data.records() instanceof MemoryRecords records
-                                    ? records
-                                    : MemoryRecords.EMPTY,
-                            call.memory().maxBatchBytes());
+            MemoryRecords records =
+                    data.records() instanceof MemoryRecords sent ? sent : MemoryRecords.EMPTY;
+            ConvertedBatch batch =
+                    new ConvertedBatch(
+                            IncomingRecords.convert(records, call.memory().maxBatchBytes()),
+                            records.sizeInBytes());
             return call.session
                     .appends()
                     .append(
