@@ -4,7 +4,7 @@
 import sys
 import time
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, Producer, ShareConsumer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 COMMON = {"bootstrap.servers": sys.argv[1]}
@@ -65,10 +65,24 @@ def transactions_fail_for_good() -> None:
         raise AssertionError("a transactional id was accepted")
 
 
+def member_fails_for_good(member: Consumer | ShareConsumer, request: str) -> None:
+    member.subscribe(["confluent"])
+    try:
+        message = member.poll(30)
+        assert message, f"{request} has neither worked nor failed"
+        error = message.error()
+    except KafkaException as refusal:
+        error = refusal.args[0]
+    assert f"{request} fatal error" in str(error), error
+
+
 admin = AdminClient(COMMON)
 admin.create_topics([NewTopic("confluent", 4)])["confluent"].result()
 produce("confluent")
 consume("confluent", "range")
 consume("confluent", "cooperative-sticky")
 transactions_fail_for_good()
+newer = {**COMMON, "group.id": "newer"}
+member_fails_for_good(Consumer({**newer, "group.protocol": "consumer"}), "ConsumerGroupHeartbeat")
+member_fails_for_good(ShareConsumer(newer), "ShareGroupHeartbeat")
 admin.delete_topics(["confluent"])["confluent"].result()

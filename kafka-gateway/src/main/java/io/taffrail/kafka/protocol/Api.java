@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
@@ -32,14 +33,15 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Readable;
 
 /**
- * Supported request, with the versions that are tested. Versions that name topics only by their ids
- * are left out.
+ * Advertised request, with the versions that are tested. Versions that name topics only by their
+ * ids are left out.
  */
 record Api<Q extends ApiMessage>(
         ApiKeys key,
@@ -175,7 +177,17 @@ record Api<Q extends ApiMessage>(
                             ApiKeys.DESCRIBE_ACLS,
                             3,
                             DescribeAclsRequestData::new,
-                            DescribeAclsHandler::answer));
+                            DescribeAclsHandler::answer),
+                    new Api<>(
+                            ApiKeys.CONSUMER_GROUP_HEARTBEAT,
+                            1,
+                            ConsumerGroupHeartbeatRequestData::new,
+                            ConsumerGroupHeartbeatHandler::answer),
+                    new Api<>(
+                            ApiKeys.SHARE_GROUP_HEARTBEAT,
+                            1,
+                            ShareGroupHeartbeatRequestData::new,
+                            ShareGroupHeartbeatHandler::answer));
 
     static Optional<Api<?>> withId(short id) {
         return ALL.stream().filter(api -> api.key.id == id).findFirst();
