@@ -14,9 +14,11 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TransactionSettings;
 import io.taffrail.client.admin.GroupDescription;
+import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.Taffrail;
+import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -401,6 +403,17 @@ class KafkaGatewayIT {
                                     .get()
                                     .offset())
                     .isZero();
+        }
+    }
+
+    @Test
+    void itsLogNamesTheBrokerThatItCannotReach(@TempDir Path home) throws Exception {
+        HostPort absent = FreePorts.next();
+        try (GatewayProcess lonely = GatewayProcess.start(new Taffrail(home, absent));
+                Socket socket = new Socket(lonely.address().host(), lonely.address().port())) {
+            socket.getOutputStream().write(request(3, 1, 4, 0));
+            Deadline.await("it warns", () -> lonely.log().contains("--bootstrap"));
+            assertThat(lonely.log()).contains("no broker is available", absent.toString());
         }
     }
 

@@ -2,6 +2,7 @@
 package io.taffrail.kafka.server;
 
 import com.google.common.util.concurrent.RateLimiter;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
@@ -279,7 +281,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     private void fail(Throwable cause) {
         if (!ended && LOG_LINES.tryAcquire()) {
-            if (cause instanceof BadClientException
+            if (cause instanceof StatusRuntimeException failed
+                    && failed.getStatus().getCode() == Status.Code.UNAVAILABLE) {
+                LOG.warn(
+                        "closed the connection of {}, because no broker is available: {}. Check that the cluster runs at the addresses of --bootstrap",
+                        channel.remoteAddress(),
+                        PlainText.line(
+                                String.valueOf(
+                                        Objects.requireNonNullElse(failed.getCause(), failed)
+                                                .getMessage())));
+            } else if (cause instanceof BadClientException
                     || cause instanceof DecoderException
                     || cause instanceof StatusRuntimeException) {
                 LOG.warn(
