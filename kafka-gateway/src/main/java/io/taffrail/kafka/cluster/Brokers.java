@@ -41,7 +41,7 @@ public final class Brokers implements AutoCloseable {
      * commits.
      *
      * @param records a connection on each thread of the clients, because a change of thread costs a
-     *     fifth of the gateway's CPU time
+     *     tenth or more of the gateway's CPU time
      */
     record Broker(ManagedChannel calls, Map<Executor, ManagedChannel> records) {
         private boolean isConnected() {
