@@ -25,9 +25,8 @@ import java.util.concurrent.CompletableFuture;
  * }</pre>
  *
  * <p>A transaction begins after the last commit or abort. Once a commit has failed, all later ones
- * fail until {@link #abort} is called. Log the failure, because some causes, such as a missing
- * topic, abort every attempt. Use the producer from one thread at a time: the one that polls its
- * consumer.
+ * fail until {@link #abort} is called. Use the producer from one thread at a time: the one that
+ * polls its consumer.
  */
 public interface TransactionalProducer extends AutoCloseable {
 
@@ -43,7 +42,8 @@ public interface TransactionalProducer extends AutoCloseable {
     /**
      * Commits the transaction, and waits for the outcome.
      *
-     * @throws TaffrailException with TRANSACTION_ABORTED if it never will be committed. If {@link
+     * @throws TaffrailException with TRANSACTION_ABORTED if another attempt may succeed, or with a
+     *     reason that would fail it too, such as UNKNOWN_TOPIC. If {@link
      *     TaffrailException#maybeStored} is true, the cluster did not answer and the outcome is
      *     unknown. With a consumer, it is then still safe to call {@link #abort} and continue.
      */

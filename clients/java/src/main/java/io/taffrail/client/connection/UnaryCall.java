@@ -34,6 +34,8 @@ public final class UnaryCall<Q, A> {
     private final CompletableFuture<A> answer = new CompletableFuture<>();
     // Used by one attempt at a time:
     private Metadata headers = new Metadata();
+    private boolean storesRecords;
+    private boolean maybeStored;
     private Optional<Failure> refusal = Optional.empty(); // the last one
     private Optional<Failure> latest = Optional.empty();
 
@@ -67,8 +69,11 @@ public final class UnaryCall<Q, A> {
         return new UnaryCall<>(connection, method, question, true, what).start(first);
     }
 
-    /** Sends a request as {@link #read} does, with additional metadata. */
-    public static <Q, A> CompletableFuture<A> readWith(
+    /**
+     * Sends records that are stored once if they are repeated. A failure says {@link
+     * TaffrailException#maybeStored} if an attempt before the final refusal may have stored them.
+     */
+    public static <Q, A> CompletableFuture<A> store(
             Metadata headers,
             Connection connection,
             MethodDescriptor<Q, A> method,
@@ -76,6 +81,7 @@ public final class UnaryCall<Q, A> {
             String what) {
         UnaryCall<Q, A> call = new UnaryCall<>(connection, method, question, true, what);
         call.headers = headers;
+        call.storesRecords = true;
         return call.start(connection.door());
     }
 
@@ -156,6 +162,7 @@ public final class UnaryCall<Q, A> {
             return;
         }
         latest = Optional.of(failure);
+        maybeStored |= storesRecords && !failure.hadNoEffect();
         if (System.nanoTime() - deadlineNanos >= 0) {
             giveUp(failure);
             return;
@@ -178,7 +185,8 @@ public final class UnaryCall<Q, A> {
     }
 
     private void fail(TaffrailException why) {
-        connection.answer(() -> answer.completeExceptionally(why));
+        connection.answer(
+                () -> answer.completeExceptionally(maybeStored ? why.withMaybeStored() : why));
     }
 
     private final class Attempt implements StreamObserver<A> {

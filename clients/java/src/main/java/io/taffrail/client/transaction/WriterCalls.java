@@ -15,11 +15,21 @@ import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.model.LogError;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /** Calls about one open writer. Thread-safe. */
 final class WriterCalls {
+    /** Codes of failures that the records or the credentials cause, and not the writer's state. */
+    private static final Set<String> FINAL_CODES =
+            Set.of(
+                    "INVALID_ARGUMENT",
+                    "NOT_FOUND",
+                    "RESOURCE_EXHAUSTED",
+                    "PERMISSION_DENIED",
+                    "UNAUTHENTICATED");
+
     private final Connection connection;
     private final Writer writer;
 
@@ -51,7 +61,7 @@ final class WriterCalls {
      */
     CompletableFuture<Void> commit(TransactRequest.Builder request, Metadata trace) {
         int number = request.getNumber();
-        return UnaryCall.readWith(
+        return UnaryCall.store(
                         trace,
                         connection,
                         TransactionServiceGrpc.getTransactMethod(),
@@ -62,9 +72,12 @@ final class WriterCalls {
     }
 
     private CompletableFuture<Void> settle(int number, Throwable thrown) {
-        if (!(unwrap(thrown) instanceof TaffrailException why)
-                || why.is(LogError.TRANSACTION_ABORTED)) {
+        if (!(unwrap(thrown) instanceof TaffrailException why)) {
             return CompletableFuture.failedFuture(thrown);
+        }
+        boolean wasForgottenBefore = why.is(LogError.UNKNOWN_PRODUCER) && !why.maybeStored();
+        if (why.is(LogError.TRANSACTION_ABORTED) || wasForgottenBefore) {
+            return CompletableFuture.failedFuture(notCommitted(why));
         }
         return close().handle(
                         (committedCount, unanswered) -> {
@@ -72,7 +85,7 @@ final class WriterCalls {
                                 throw why.withMaybeStored();
                             }
                             if (committedCount <= number) {
-                                throw aborted(why);
+                                throw notCommitted(why);
                             }
                             return null;
                         });
@@ -89,15 +102,38 @@ final class WriterCalls {
                 .thenApply(CloseWriterResponse::getCommittedCount);
     }
 
-    /** Returns the exception for a transaction that will never be committed. */
-    static TaffrailException aborted(Throwable thrown) {
+    /**
+     * Returns the exception for a transaction that will never be committed. It keeps a reason that
+     * a new writer would meet too, so that a loop does not repeat the transaction forever.
+     */
+    static TaffrailException notCommitted(Throwable thrown) {
         Throwable why = unwrap(thrown);
+        return why instanceof TaffrailException known
+                        && (known.is(LogError.TRANSACTION_ABORTED) || isFinal(known))
+                ? notStored(known)
+                : aborted(why);
+    }
+
+    private static boolean isFinal(TaffrailException why) {
+        return !why.retriable() && FINAL_CODES.contains(why.code());
+    }
+
+    private static TaffrailException notStored(TaffrailException why) {
+        TaffrailException copy =
+                new TaffrailException(
+                        why.getMessage(),
+                        why.reason().orElse(null),
+                        why.code(),
+                        why.metadata(),
+                        false,
+                        why.getCause());
+        return why.field().map(copy::withField).orElse(copy);
+    }
+
+    private static TaffrailException aborted(Throwable why) {
         String cause =
                 why instanceof TaffrailException known
-                        ? known.metadata()
-                                .getOrDefault(
-                                        "cause",
-                                        known.reason().map(LogError::name).orElse(known.code()))
+                        ? known.reason().map(LogError::name).orElse(known.code())
                         : "INTERNAL";
         return new TaffrailException(
                 "the transaction is aborted: " + why.getMessage(),

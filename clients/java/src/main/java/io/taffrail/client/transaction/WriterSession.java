@@ -6,11 +6,9 @@ import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
-import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.produce.TransactionStreams;
 import io.taffrail.model.Clock;
-import io.taffrail.model.LogError;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -79,7 +77,9 @@ final class WriterSession {
                 lastCommit
                         .thenCompose(earlier -> stored)
                         .exceptionallyCompose(
-                                thrown -> CompletableFuture.failedFuture(abortedAfter(thrown)))
+                                thrown ->
+                                        CompletableFuture.failedFuture(
+                                                WriterCalls.notCommitted(thrown)))
                         .thenCompose(ready -> writer.commit(request, trace))
                         .thenRun(onCommitted);
         lastSmallCommit = isLarge ? lastSmallCommit : lastCommit;
@@ -90,14 +90,6 @@ final class WriterSession {
             awaitQuietly(inProgress.remove());
         }
         return lastCommit.copy();
-    }
-
-    /** Passes an earlier abort on unchanged, so that its causes do not pile up. */
-    private static Throwable abortedAfter(Throwable thrown) {
-        return thrown.getCause() instanceof TaffrailException why
-                        && why.is(LogError.TRANSACTION_ABORTED)
-                ? why
-                : WriterCalls.aborted(thrown);
     }
 
     /**
