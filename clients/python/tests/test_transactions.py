@@ -76,11 +76,11 @@ class TransactionsTest(unittest.TestCase):
             tx.send(self.topic, "small")
         self.assertEqual(b"small", next(iter(self.client.read(self.topic))).value)
 
-    def test_a_missing_topic_is_named_as_the_cause(self):
+    def test_a_missing_topic_is_named_as_the_reason(self):
         producer = self.client.transactional_producer(self.topic)
         with self.assertRaises(TaffrailError) as caught, producer.transaction() as tx:
             tx.send("misspelt", "v")
-        self.assertEqual("UNKNOWN_TOPIC", caught.exception.metadata["cause"])
+        self.assertEqual("UNKNOWN_TOPIC", caught.exception.reason)
 
     def test_only_transactions_commit_the_records_of_their_consumer(self):
         automatic = self.client.consume(self.topic, self.topic)

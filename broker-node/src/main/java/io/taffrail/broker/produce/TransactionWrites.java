@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.produce;
 
+import com.google.rpc.Status;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.StatusRuntimeException;
@@ -250,15 +251,30 @@ public final class TransactionWrites {
                 .thenApply(
                         results -> {
                             results.forEach(appends::observe);
-                            return results.stream()
-                                    .map(result -> written(topic.topicId, result))
-                                    .toList();
+                            return results.stream().map(result -> written(topic, result)).toList();
                         });
     }
 
-    private static Written written(TopicId topicId, ShareResult result) {
+    /** Names the partition of an invalid record, whose index is not one of the client's request. */
+    private static Status located(Status why, String topic, int partition) {
+        return StatusTranslator.fromStatus(why)
+                .filter(LogFailure::isInvalidArgument)
+                .map(
+                        failure ->
+                                new LogFailure(
+                                        failure.error(),
+                                        "%s-%d: %s".formatted(topic, partition, failure.message()),
+                                        failure.metadata(),
+                                        Optional.of("records"),
+                                        failure.retryDelay()))
+                .map(StatusTranslator::toStatus)
+                .orElse(why);
+    }
+
+    private static Written written(Routed topic, ShareResult result) {
         if (result.outcome() instanceof ShareOutcome.Failed failed) {
-            throw StatusTranslator.toException(failed.why());
+            throw StatusTranslator.toException(
+                    located(failed.why(), topic.terms.request().getTopic(), result.partition()));
         }
         ShareOutcome.Appended appended = (ShareOutcome.Appended) result.outcome();
         int count = result.records().size();
@@ -267,7 +283,7 @@ public final class TransactionWrites {
                 appended.runs().stream()
                         .allMatch(run -> !run.duplicate() && run.baseOffset().isPresent());
         return new Written(
-                topicId,
+                topic.topicId,
                 result.partition(),
                 count,
                 isNew

@@ -21,6 +21,7 @@ import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.share.ShareLeaders;
 import io.taffrail.broker.stream.AllOf;
 import io.taffrail.broker.trace.TraceContext;
+import io.taffrail.model.LogError;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TransactionLimits;
 import io.taffrail.model.batch.WriterIds;
@@ -43,6 +44,9 @@ final class TransactCalls {
      */
     private static final Set<Code> FINAL =
             EnumSet.of(Code.INVALID_ARGUMENT, Code.NOT_FOUND, Code.FAILED_PRECONDITION);
+
+    /** Codes of final failures that the records cause, and not the writer's state. */
+    private static final Set<Code> OF_RECORDS = EnumSet.of(Code.INVALID_ARGUMENT, Code.NOT_FOUND);
 
     private final TransactionWrites writes;
     private final ShareLeaders leaders;
@@ -81,16 +85,37 @@ final class TransactCalls {
                                         ? decide.addAllShares(shares)
                                         : decide.setFailure(finalFailure(thrown)))
                 .thenCombine(digest, DecideTransaction.Builder::setDigest)
-                .thenCompose(
-                        complete ->
-                                coordinators.ask(
-                                        WriterIds.coordinatorOf(writer.getProducerId()),
-                                        WriterRequest.newBuilder()
-                                                .setWriter(writer)
-                                                .setDecide(complete)
-                                                .build(),
-                                        principal))
-                .thenApply(committed -> TransactResponse.getDefaultInstance());
+                .thenCompose(complete -> decide(writer, complete.build(), principal));
+    }
+
+    private CompletableFuture<TransactResponse> decide(
+            Writer writer, DecideTransaction decide, Optional<String> principal) {
+        return coordinators
+                .ask(
+                        WriterIds.coordinatorOf(writer.getProducerId()),
+                        WriterRequest.newBuilder().setWriter(writer).setDecide(decide).build(),
+                        principal)
+                .thenApply(committed -> TransactResponse.getDefaultInstance())
+                .exceptionallyCompose(
+                        thrown -> CompletableFuture.failedFuture(answerFor(decide, thrown)));
+    }
+
+    /**
+     * Replaces an abort by its cause if a new writer would meet that too. Clients repeat an aborted
+     * transaction, and each attempt leaves aborted records that their partitions must remember.
+     */
+    private static Throwable answerFor(DecideTransaction decide, Throwable thrown) {
+        boolean isAborted =
+                StatusTranslator.fromException(TransactionService.asStatus(thrown))
+                        .filter(why -> why.error() == LogError.TRANSACTION_ABORTED)
+                        .isPresent();
+        return isAborted && OF_RECORDS.contains(codeOf(decide.getFailure()))
+                ? StatusTranslator.toException(decide.getFailure())
+                : thrown;
+    }
+
+    private static Code codeOf(Status status) {
+        return io.grpc.Status.fromCodeValue(status.getCode()).getCode();
     }
 
     private static String digestOf(TransactRequest request) {
@@ -147,8 +172,7 @@ final class TransactCalls {
     private static Status finalFailure(Throwable thrown) {
         Throwable failure = TransactionService.asStatus(thrown);
         Status status = StatusProto.fromThrowable(failure);
-        if (status == null
-                || !FINAL.contains(io.grpc.Status.fromCodeValue(status.getCode()).getCode())) {
+        if (status == null || !FINAL.contains(codeOf(status))) {
             throw new CompletionException(failure);
         }
         return status;

@@ -71,7 +71,7 @@ class TransactionErrorsIT {
                                         .setPartition(partition)
                                         .addRecordsBuilder());
 
-        refusal().is(LogError.TRANSACTION_ABORTED).with("cause", "TRANSACTION_TOO_LARGE");
+        refusal().is(LogError.TRANSACTION_TOO_LARGE).with("limit", 1_000);
         request.clearRecords();
         IntStream.rangeClosed(0, 1_000)
                 .forEach(
@@ -81,6 +81,19 @@ class TransactionErrorsIT {
                                         .setPartition(partition)
                                         .setRecordCount(1));
         refusal().is(LogError.TRANSACTION_TOO_LARGE).with("limit", 1_000);
+    }
+
+    @Test
+    void anInvalidRecordNamesItsPartitionAndClosesTheWriter() {
+        String compacted = client.newTopic(Map.of("cleanup.policy", "compact"));
+        request.addRecordsBuilder().setTopic(topic).addRecordsBuilder();
+        request.addRecordsBuilder().setTopic(compacted).setPartition(0).addRecordsBuilder();
+
+        refusal().is(LogError.INVALID_BATCH, "records").says(compacted + "-0", "no key");
+        refusal().is(LogError.INVALID_BATCH, "records");
+
+        request.removeRecords(1);
+        refusal().is(LogError.TRANSACTION_ABORTED).with("cause", "INVALID_BATCH");
     }
 
     @Test

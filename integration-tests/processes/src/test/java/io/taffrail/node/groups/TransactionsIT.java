@@ -68,6 +68,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transactions on one real node, with bare stubs and with the Java client. */
@@ -259,9 +260,40 @@ class TransactionsIT {
         TransactRequest.Builder request = writing(open(0), 0, topic, "lost");
         request.addRecordsBuilder().setTopic(output).setPartition(5).addRecords(record("nowhere"));
 
-        assertThatThrownBy(() -> commit(request)).hasMessageContaining("aborted (UNKNOWN_TOPIC)");
+        assertThatThrownBy(() -> commit(request))
+                .hasMessageStartingWith("NOT_FOUND")
+                .hasMessageContaining("no partition 5");
 
         assertThat(settled(topic)).isEmpty();
+    }
+
+    @ParameterizedTest(name = "{2} with {1} bytes")
+    @CsvSource({
+        "-missing, 1, UNKNOWN_TOPIC",
+        "-missing, 100000, UNKNOWN_TOPIC",
+        "'', 3000000, BATCH_TOO_LARGE"
+    })
+    void theJavaClientReportsAFinalReasonUntilTheApplicationAborts(
+            String suffix, int bytes, LogError reason) throws Exception {
+        byte[] value = new byte[bytes];
+        new Random(1).nextBytes(value);
+        try (TransactionalProducer producer =
+                client.newTransactionalProducer(topic, TransactionSettings.defaults())) {
+            producer.send(ProducerRecord.of(topic, "before"));
+            producer.send(ProducerRecord.of(topic + suffix, value));
+            producer.send(ProducerRecord.of(topic, "after"));
+            var unused = producer.commitAsync();
+            producer.send(ProducerRecord.of(topic, "later"));
+
+            assertThatThrownBy(producer::commit)
+                    .isInstanceOfSatisfying(
+                            TaffrailException.class, e -> assertThat(e.reason()).contains(reason));
+
+            producer.abort();
+            producer.send(ProducerRecord.of(topic, "committed"));
+            producer.commit();
+        }
+        assertThat(settled(topic)).containsExactly("committed");
     }
 
     @Test
@@ -443,9 +475,7 @@ class TransactionsIT {
                     .hasMessageContaining("at most 1073741824 bytes")
                     .isInstanceOfSatisfying(
                             TaffrailException.class,
-                            e ->
-                                    assertThat(e.metadata())
-                                            .containsEntry("cause", "TRANSACTION_TOO_LARGE"));
+                            e -> assertThat(e.reason()).contains(LogError.TRANSACTION_TOO_LARGE));
         }
 
         Consumer reader = client.newConsumer();
