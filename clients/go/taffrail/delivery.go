@@ -65,6 +65,11 @@ func (d delivery) from(index int) delivery {
 	return d
 }
 
+func (d delivery) atMost(count int) *delivery {
+	d.entries = d.entries[:min(count, len(d.entries))]
+	return &d
+}
+
 // read decodes a record. Its key and value share the batch's memory.
 func (d *delivery) read(index int, r *Record) error {
 	e := d.entries[index]

@@ -82,11 +82,11 @@ func (c *chunk) position(count int) position {
 	return position{last.offset + 1, last.leaderEpoch}
 }
 
-// span returns the position that a transaction commits for all records of the chunk.
+// span returns the position that a transaction commits for the records that the handler has got.
 func (c *chunk) span() []*pb.GroupPosition {
 	// After an unclean election, the first record can be the lower one.
 	from, first := c.holding.processed.offset, c.entries[0].offset
-	span := c.holding.at(c.end)
+	span := c.holding.at(c.position(int(c.given.Load())))
 	span[0].FromOffset, span[0].GapEndOffset = proto.Int64(min(from, first)), max(from, first)
 	return span
 }
@@ -280,12 +280,13 @@ func (in *inbox) commit() map[*holding]position {
 	return wanted
 }
 
-// transacted notes that a transaction has committed all records of the chunk.
+// transacted notes that a transaction has committed the records that the handler has got.
 func (in *inbox) transacted(c *chunk) {
-	c.done.Store(int32(len(c.entries)))
+	c.done.Store(c.given.Load())
 	if h := c.holding; in.holds(h) {
-		h.processed, h.stored = c.end, c.end
-		in.send(&pb.ConsumeRequest{Commits: h.at(c.end)})
+		end := c.position(int(c.given.Load()))
+		h.processed, h.stored = end, end
+		in.send(&pb.ConsumeRequest{Commits: h.at(end)})
 	}
 }
 

@@ -4,6 +4,7 @@ package taffrail
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -27,6 +28,9 @@ type TransactionOptions struct {
 	Name string
 	// Timeout limits the time that readers wait for a commit that was interrupted. 0 means 10 s.
 	Timeout time.Duration
+	// MaxRecords limits the records that [Consumer.RunTransactions] passes to one call of the
+	// handler, whose output must fit into one request. 0 means 1,000.
+	MaxRecords int
 }
 
 // Transaction buffers records that are committed together. Any goroutine may call Send.
@@ -94,7 +98,7 @@ func (t *Transaction) end() ([]*pb.TopicRecords, error) {
 }
 
 func tooLarge(metadata map[string]string) *Error {
-	err := newError(codes.InvalidArgument, "TRANSACTION_TOO_LARGE", "the transaction does not fit into one request: commit more often")
+	err := newError(codes.InvalidArgument, "TRANSACTION_TOO_LARGE", "the transaction does not fit into one request: commit more often, or lower MaxRecords")
 	err.Metadata = metadata
 	return err
 }
@@ -156,13 +160,16 @@ func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptio
 	if c.retry != nil {
 		return errors.New("taffrail: Retrying cannot be combined with transactions")
 	}
+	if options.MaxRecords < 0 {
+		return errors.New("taffrail: MaxRecords must not be negative")
+	}
 	if err := c.start(true); err != nil {
 		return err
 	}
 	w := newTransactionWriter(c.client.connection, c.group, options) // the coordinator closes it when the member leaves
 	aborts := 0
 	return c.deliver(ctx, func(current *chunk) error {
-		err := c.transact(ctx, &w, current, handle)
+		err := c.transact(ctx, &w, current, cmp.Or(options.MaxRecords, 1_000), handle)
 		if err != errAborted {
 			aborts = 0
 			return err
@@ -177,11 +184,12 @@ func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptio
 // errAborted makes the consumer continue at the group's positions.
 var errAborted = errors.New("taffrail: aborted")
 
-func (c *Consumer) transact(ctx context.Context, w *transactionWriter, current *chunk, handle TransactionHandler) error {
-	input, err := current.readAll()
+func (c *Consumer) transact(ctx context.Context, w *transactionWriter, current *chunk, maxRecords int, handle TransactionHandler) error {
+	input, err := current.atMost(maxRecords).readAll()
 	if err != nil {
 		return err
 	}
+	current.given.Store(int32(len(input)))
 	var tx Transaction
 	outcome := handle(ctx, &tx, input)
 	records, refusal := tx.end()

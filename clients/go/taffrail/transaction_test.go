@@ -143,3 +143,21 @@ func TestOnlyATransactionCommitsItsInput(t *testing.T) {
 		t.Errorf("the handler began at %v", firstOffsets)
 	}
 }
+
+func TestATransactionCommitsOnlyTheRecordsThatItsHandlerGot(t *testing.T) {
+	client, topic := withTopic(t)
+	run := func(maxRecords int) error {
+		consumer := client.NewConsumer([]string{topic}, topic)
+		return consumer.RunTransactions(t.Context(), TransactionOptions{MaxRecords: maxRecords}, func(_ context.Context, _ *Transaction, records []Record) error {
+			if len(records) != maxRecords {
+				t.Errorf("got %d records, want %d", len(records), maxRecords)
+			}
+			return ErrStop
+		})
+	}
+	if run(-1) == nil {
+		t.Error("a negative limit was accepted")
+	}
+	expectError(t, run(2), nil)
+	expectLeftAt(t, client, topic, 2)
+}

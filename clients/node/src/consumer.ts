@@ -3,7 +3,7 @@ import { prepare } from "./codec.js";
 import type { Connection } from "./connection.js";
 import { asFailure, backoffMs as delayMs } from "./errors.js";
 import type { Chunk } from "./inbox.js";
-import type { Abortable, RetryOptions, TransactionOptions } from "./options.js";
+import type { Abortable, RetryOptions, TransformOptions } from "./options.js";
 import type { Producer } from "./producer.js";
 import type { ConsumedRecord } from "./records.js";
 import type { Subscription } from "./subscription.js";
@@ -148,13 +148,17 @@ export class Consumer extends Reader {
    * the handler may get it again: after an abort, the consumer continues at the group's positions. Any
    * other error ends the run, also one of the handler.
    */
-  async runTransactions(handler: TransactionHandler, options: TransactionOptions = {}): Promise<void> {
+  async runTransactions(handler: TransactionHandler, options: TransformOptions = {}): Promise<void> {
     const { inbox } = this.subscription;
     [this.#transactional, inbox.autoCommit] = [true, false];
     try {
+      const { maxRecords = 1_000 } = options;
+      if (!Number.isInteger(maxRecords) || maxRecords < 1)
+        throw new RangeError(`maxRecords must be a whole number from 1, but is ${maxRecords}`);
       // The coordinator closes it when the member leaves.
       const writer = new Writer(this.#connection, inbox.terms.membership?.groupId ?? "", options);
       for (let chunk, aborts = 0; (chunk = await this.subscription.next());) {
+        chunk.given = Math.min(maxRecords, chunk.records.length);
         if (await this.#transact(handler, chunk, writer)) {
           inbox.transacted(chunk);
           aborts = 0;
@@ -170,7 +174,8 @@ export class Consumer extends Reader {
 
   /** Returns whether the transaction is committed. If not, it is aborted. */
   async #transact(handler: TransactionHandler, chunk: Chunk, writer: Writer): Promise<boolean> {
-    const records = await Transaction.collect((transaction) => handler(transaction, [...chunk.records]));
+    const input = chunk.records.slice(0, chunk.given);
+    const records = await Transaction.collect((transaction) => handler(transaction, input));
     if (!records) return false;
     try {
       await writer.commit(records, [chunk.span()], this.subscription.inbox.terms.membership?.memberId);

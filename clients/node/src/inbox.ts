@@ -85,12 +85,12 @@ export class Chunk {
     return last ? { offset: last.offset + 1, epoch: last.leaderEpoch } : this.start;
   }
 
-  /** Returns the position that a transaction commits for all the records. */
+  /** Returns the position that a transaction commits for the given records. */
   span(): GroupPosition {
     // After an unclean election, the first record can be the lower one.
     const ends = [this.holding.processed.offset, this.records[0]?.offset ?? this.end.offset];
     const [fromOffset, gapEndOffset] = [BigInt(Math.min(...ends)), BigInt(Math.max(...ends))];
-    return { ...this.holding.at(this.end), fromOffset, gapEndOffset };
+    return { ...this.holding.at(this.position(this.given)), fromOffset, gapEndOffset };
   }
 }
 
@@ -246,10 +246,11 @@ export class Inbox {
     return wanted;
   }
 
-  /** Notes that a transaction has committed all records of the chunk. */
+  /** Notes that a transaction has committed the given records of the chunk. */
   transacted(chunk: Chunk): void {
-    const { holding, end } = chunk;
-    chunk.done = chunk.records.length;
+    const { holding, given } = chunk;
+    const end = chunk.position(given);
+    chunk.done = given;
     if (!this.holds(holding)) return;
     holding.processed = holding.stored = end;
     this.#send?.({ commits: [holding.at(end)] });

@@ -98,6 +98,11 @@ export interface TransactionOptions {
   timeoutMs?: number;
 }
 
+export interface TransformOptions extends TransactionOptions {
+  /** For one call of the handler, whose output must fit into one request. Default: 1,000. */
+  maxRecords?: number;
+}
+
 export interface TopicOptions extends Abortable {
   /** Default: that of the cluster, as for `replicas`. */
   partitions?: number;

@@ -84,7 +84,7 @@ export class Writer {
 }
 
 export function tooLarge(metadata: Readonly<Record<string, string>>): TaffrailError {
-  const message = "the transaction does not fit into one request: commit more often";
+  const message = "the transaction does not fit into one request: commit more often, or lower maxRecords";
   return new TaffrailError(message, "INVALID_ARGUMENT", "TRANSACTION_TOO_LARGE", metadata);
 }
 

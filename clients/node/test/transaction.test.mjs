@@ -107,3 +107,22 @@ test("only a transaction commits its input", { skip: !node }, async (t) => {
   assert.equal(await position(), 3n);
   assert.deepEqual(firstOffsets, [0, 0, 0]);
 });
+
+test("a transaction commits only the records that its handler got", { skip: !node }, async (t) => {
+  const client = await connect(node);
+  t.after(() => client.close());
+  const topic = `node-${randomUUID()}`;
+  await client.createTopic(topic, { partitions: 1 });
+  await client.append(topic, [{ value: "a" }, { value: "b" }, { value: "c" }]);
+  function run(maxRecords) {
+    const consumer = client.consume(topic, { group: topic });
+    const handler = (_, records) => {
+      assert.equal(records.length, maxRecords);
+      consumer.stop();
+    };
+    return consumer.runTransactions(handler, { maxRecords });
+  }
+  await assert.rejects(run(0), RangeError);
+  await run(2);
+  assert.equal((await client.describeGroup(topic)).partitions[0].position.position.offset, 2n);
+});

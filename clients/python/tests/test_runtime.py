@@ -50,6 +50,15 @@ class RuntimeTest(unittest.TestCase):
             consumer.stop()
         self.assert_left_at(3)
 
+    def test_records_beyond_the_length_of_a_list_come_next(self):
+        lists = self.client.consume(self.topic, self.topic).batches(max_records=2)
+        self.assertEqual([b"a", b"b"], [record.value for record in next(lists)])
+        self.assertEqual([b"c"], [record.value for record in next(lists)])
+        lists.close()
+        self.assert_left_at(2)
+        with self.assertRaisesRegex(ValueError, "at least 1"):
+            next(self.client.read(self.topic).batches(0))
+
     def test_ctrl_c_ends_a_waiting_member(self):
         process = self.program(
             f"  __import__('signal').signal(2, __import__('signal').default_int_handler)\n"

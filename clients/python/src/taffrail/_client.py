@@ -70,12 +70,16 @@ class Reader:
         finally:
             self.close()
 
-    def batches(self) -> Iterator[list[Record]]:
-        """Yields lists of one partition's records. Asking for the next marks a list as done."""
+    def batches(self, max_records: int | None = None) -> Iterator[list[Record]]:
+        """Yields lists of one partition's records. Asking for the next marks a list as done.
+
+        Args:
+            max_records: Maximum length of a list. With a transactional producer, the default is
+                1,000, because the output of a list must fit into one request.
+        """
         try:
             while chunk := run(self._subscription.next_chunk()):
-                chunk.given = len(chunk.records)
-                yield list(chunk.records)
+                yield self._subscription.give(chunk, max_records)
                 chunk.done = chunk.given
         finally:
             self.close()

@@ -14,13 +14,14 @@ from taffrail import _errors
 from taffrail._connection import MAX_MESSAGE_BYTES, Connection, backoff
 from taffrail._errors import TaffrailError
 from taffrail._inbox import Chunk, Inbox, Partition, Span
-from taffrail._records import ACCEPTED, decode
+from taffrail._records import ACCEPTED, Record, decode
 from taffrail._waiting import Process, Signal, Steps, start_thread
 from taffrail.v1 import group_service_pb2 as api
 from taffrail.v1 import log_service_pb2 as log
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
 
 LOG = logging.getLogger("taffrail")
+_TRANSACTION_RECORDS = 1_000
 TURN_SECONDS = 0.25  # after which a part of a response is committed
 _LEAVE_SECONDS = 10
 
@@ -80,6 +81,15 @@ class Subscription:
                 if chunk or self._over.is_set():
                     return chunk
             yield wait
+
+    def give(self, chunk: Chunk, max_records: int | None) -> list[Record]:
+        """Returns the first records of the current chunk. The others become the next chunk."""
+        if max_records is None:
+            max_records = _TRANSACTION_RECORDS if self._inbox.transactional else len(chunk.records)
+        if max_records < 1:
+            raise ValueError(f"max_records must be at least 1, but is {max_records}")
+        chunk.given = min(max_records, len(chunk.records))
+        return list(chunk.records[: chunk.given])
 
     def _is_silent(self) -> bool:
         """Cancels a stream without heartbeats, because the partitions may have other owners."""

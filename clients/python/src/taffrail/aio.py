@@ -69,11 +69,10 @@ class Reader:
         finally:
             await self.close()
 
-    async def batches(self) -> AsyncIterator[list[Record]]:
+    async def batches(self, max_records: int | None = None) -> AsyncIterator[list[Record]]:
         try:
             while chunk := await run_async(self._subscription.next_chunk()):
-                chunk.given = len(chunk.records)
-                yield list(chunk.records)
+                yield self._subscription.give(chunk, max_records)
                 chunk.done = chunk.given
         finally:
             await self.close()

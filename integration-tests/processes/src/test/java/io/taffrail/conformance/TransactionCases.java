@@ -98,7 +98,7 @@ record TransactionCases(Run run) {
                         .path("error");
         Client.succeeded(transact(client, "w", "committed"));
 
-        assertThat(error.path("reason").asText()).isIn("BATCH_TOO_LARGE", "TRANSACTION_ABORTED");
+        assertThat(error.path("reason").asText()).isEqualTo("BATCH_TOO_LARGE");
         assertThat(error.path("maybeStored").asBoolean()).isFalse();
         assertReadable(run.name(), 0, "committed");
         assertThat(client.read()).hasSize(1);
@@ -116,6 +116,37 @@ record TransactionCases(Run run) {
 
         Client.succeeded(transact(client, "new", "c"));
         assertReadable(run.name(), 0, "a", "b", "c");
+    }
+
+    /** Each further attempt would leave aborted records behind. */
+    @Case
+    void anOutputThatCanNeverBeStoredEndsTheMember() throws Exception {
+        run.judge().create(output(), 1, "max.message.bytes=1000");
+        Member member = transform(run.begin(1));
+        append("a");
+        assertReadable(output(), 0, "a");
+
+        append("x".repeat(2_000));
+
+        assertThat(member.failure()).isEqualTo("BATCH_TOO_LARGE");
+        assertThat(run.judge().committed(run.name())).containsExactly(1L);
+    }
+
+    /** The output of a whole response may not fit into one request. */
+    @Case
+    void aTransactionTakesAtMostAThousandInputs() throws Exception {
+        run.judge().create(output(), 1);
+        Member member = transform(run.begin(1));
+        String[] values = Run.numbered("v", 2_001).toArray(String[]::new);
+
+        append(values);
+
+        assertReadable(output(), 0, values);
+        member.stop();
+        assertThat(run.judge().committed(run.name())).containsExactly(2_001L);
+        assertThat(run.judge().writers(run.name()))
+                .singleElement()
+                .satisfies(writer -> assertThat(writer.getCommittedCount()).isGreaterThan(2));
     }
 
     /** The application aborts once, and an operator does. */
