@@ -203,7 +203,13 @@ final class ModelWriter {
                 if (world.fault(2)) { // a mistake: a record that the commit does not count
                     world.after(
                             world.between(1, 20),
-                            () -> append(request, partition, sequence, newValue(), result -> {}));
+                            () ->
+                                    append(
+                                            request,
+                                            partition,
+                                            values.size(),
+                                            newValue(),
+                                            result -> {}));
                 }
                 return;
             }
