@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * Compaction of one log, which keeps the last record of each key (P22). A pass reads the closed
@@ -45,8 +46,9 @@ import java.util.Set;
  *       because that entry may still be truncated.
  * </ul>
  *
- * <p>Aborted records are removed and supersede nothing. A marker stays while any entry of its
- * transaction does. After that it is treated as a tombstone (T13).
+ * <p>Aborted records are removed and supersede nothing. A marker stays while a pass finds any entry
+ * of its transaction, because a new replica may copy that entry before the pass removes it. Later
+ * passes treat it as a tombstone (T13).
  */
 public final class LogCompactor {
     private final PartitionLog log;
@@ -65,9 +67,10 @@ public final class LogCompactor {
     /** State of the pass in progress, shared by its steps. */
     private static final class Pass {
         private final long nowMs;
-        private final long tombstoneEndOffset;
+        private final LongSupplier tombstoneEnd;
+        private final long tombstoneEndOffset; // at the start
 
-        /** Transactions of which an entry was kept, and whose markers have not come yet. */
+        /** Transactions of which an entry was found, and whose markers have not come yet. */
         private final Set<TransactionId> unmarked = new HashSet<>();
 
         private AbortedRanges aborted;
@@ -79,10 +82,12 @@ public final class LogCompactor {
         private long recordsDropped;
         private long tombstonesDropped;
         private long highestTombstoneDropped = -1;
+        private long highestMarkerDropped = -1;
 
-        private Pass(long nowMs, long tombstoneEndOffset) {
+        private Pass(long nowMs, LongSupplier tombstoneEnd) {
             this.nowMs = nowMs;
-            this.tombstoneEndOffset = tombstoneEndOffset;
+            this.tombstoneEnd = tombstoneEnd;
+            this.tombstoneEndOffset = tombstoneEnd.getAsLong();
         }
     }
 
@@ -110,7 +115,15 @@ public final class LogCompactor {
      *     before that stay replaced
      */
     public Result run(long nowMs, long tombstoneEndOffset) throws IOException {
-        Pass pass = new Pass(nowMs, tombstoneEndOffset);
+        return run(nowMs, () -> tombstoneEndOffset);
+    }
+
+    /**
+     * Runs one pass, during which a replica may subscribe and so lower the offset from which
+     * tombstones stay. The pass ends early if that replica may need a marker that it would remove.
+     */
+    public Result run(long nowMs, LongSupplier tombstoneEnd) throws IOException {
+        Pass pass = new Pass(nowMs, tombstoneEnd);
         List<Segment> segments = log.compactableSegments();
         if (!segments.isEmpty()) {
             pass.aborted = log.visibility(log.highWatermark()).aborted();
@@ -127,8 +140,8 @@ public final class LogCompactor {
     }
 
     /**
-     * Rewrites the groups in order. Returns false if a segment has left the log meanwhile. The pass
-     * must end there, because the rest of that group may still need its markers and aborted ranges.
+     * Rewrites the groups in order. Returns false if one could not be replaced. The pass must end
+     * there, because the rest of that group may still need its markers and aborted ranges.
      */
     private boolean rewriteAll(List<List<Segment>> groups, Pass pass) throws IOException {
         for (List<Segment> group : groups) {
@@ -267,6 +280,12 @@ public final class LogCompactor {
         if (pass.highestTombstoneDropped >= 0) {
             log.raiseTombstoneHorizon(pass.highestTombstoneDropped + 1);
         }
+        // After the horizon was raised, which restarts any replica that subscribes from now on.
+        if (pass.highestMarkerDropped >= base
+                && pass.highestMarkerDropped >= pass.tombstoneEnd.getAsLong()) {
+            swap.abandon();
+            return false;
+        }
         return log.replace(group, swap);
     }
 
@@ -289,11 +308,10 @@ public final class LogCompactor {
                     ? Optional.of(entry.slice(at, RecordBatchLayout.entryBytes(entry, at)))
                     : Optional.empty();
         }
-        Optional<ByteBuffer> kept = rewriteBatch(entry, at, husk, pass);
-        if (kept.isPresent() && Markers.isOfTransaction(entry, at)) {
+        if (Markers.isOfTransaction(entry, at)) {
             pass.unmarked.add(TransactionId.of(entry, at));
         }
-        return kept;
+        return rewriteBatch(entry, at, husk, pass);
     }
 
     private boolean keepMarker(ByteBuffer entry, int at, boolean husk, Pass pass) {
@@ -306,6 +324,7 @@ public final class LogCompactor {
                 || offset >= pass.tombstoneEndOffset) {
             return true;
         }
+        pass.highestMarkerDropped = offset;
         pass.highestTombstoneDropped = Math.max(pass.highestTombstoneDropped, offset);
         return false;
     }

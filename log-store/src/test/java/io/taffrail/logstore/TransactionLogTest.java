@@ -312,6 +312,48 @@ class TransactionLogTest {
         assertThat(visible(log)).containsExactly("k=new");
     }
 
+    /** The pass began before the replica did, so its limit for tombstones does not count it. */
+    @Test
+    void aReplicaThatCopiesABatchDuringAPassAlsoGetsItsMarker() throws IOException {
+        mark(WRITER, 0, write(WRITER, 0, 0, "k=old"));
+        TestLogs.append(log, 0, "last=of its segment");
+        fillSegments();
+        compact(0);
+        mark(WRITER, 1, write(WRITER, 1, 0, "k=new"));
+        fillSegments();
+
+        try (PartitionLog follower = TestLogs.open(folder.resolve("follower"), log.config())) {
+            follower.appendAsFollower(entries(log, 1).get(0), 0, OptionalInt.empty());
+            assertThat(follower.openTransactions()).hasSize(1);
+            compact(log.compactedEndOffset());
+            for (ByteBuffer entry : entries(log, log.logEndOffset())) {
+                follower.appendAsFollower(entry, follower.logEndOffset(), OptionalInt.empty());
+            }
+
+            assertThat(follower.logEndOffset()).isEqualTo(log.logEndOffset());
+            assertThat(follower.openTransactions()).isEmpty();
+            assertThat(visible(follower)).containsExactly("k=old", "last=of its segment", "k=new");
+        }
+    }
+
+    /** The replica may have copied the batch from a former leader, which still had it. */
+    @Test
+    void aMarkerStaysIfAReplicaNeedsItByTheEndOfThePass() throws IOException {
+        mark(WRITER, 0, write(WRITER, 0, 0, "k=old"));
+        mark(WRITER, 1, write(WRITER, 1, 0, "k=new"));
+        fillSegments();
+        compact(0);
+
+        new LogCompactor(log, 1 << 16)
+                .run(
+                        System.currentTimeMillis() + 1_000,
+                        () -> log.tombstoneHorizon() == 0 ? Long.MAX_VALUE : 1);
+        assertThat(markers()).isEqualTo(2);
+
+        compact(2);
+        assertThat(markers()).isEqualTo(1);
+    }
+
     @Test
     void aLogRefusesMoreOpenTransactionsThanItsLimit() throws IOException {
         log.reconfigure(LogConfig.DEFAULT);

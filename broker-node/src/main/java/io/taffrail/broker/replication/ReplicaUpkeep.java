@@ -206,9 +206,9 @@ public final class ReplicaUpkeep implements AutoCloseable {
     private void compact(LocalReplica replica, PartitionLog log) throws IOException {
         if (log.config().compact()) {
             long nowMs = retentionClock.nowMs(log.config().deleteRetention());
-            long tombstoneEnd = tombstoneEnd(replica, log);
             LogCompactor.Result result =
-                    new LogCompactor(log, COMPACTION_MAP_BYTES).run(nowMs, tombstoneEnd);
+                    new LogCompactor(log, COMPACTION_MAP_BYTES)
+                            .run(nowMs, () -> tombstoneEnd(replica, log));
             LOG.debug("compacted {}: {}", replica.partition(), result);
         }
     }

@@ -163,7 +163,7 @@ class CompactionScenarioTest {
         new LogCompactor(broker.log(), MAP_BYTES)
                 .run(
                         script.clock().wallMs(),
-                        ReplicaUpkeep.tombstoneEnd(broker.local(), broker.log()));
+                        () -> ReplicaUpkeep.tombstoneEnd(broker.local(), broker.log()));
         script.invariants().check();
     }
 
