@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs a real Kubernetes with one node, in namespaces of its own, without a registry. See docs/testing.md.
+# Runs a real Kubernetes with one node, in namespaces of its own, without a registry. See docs/internals/testing.md.
 set -euo pipefail
 
 usage() {

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Encodes and decodes batches with the stubs and the standard library only, see docs/format.md."""
+"""Encodes and decodes batches with the stubs and the standard library only, see docs/internals/format.md."""
 
 import gzip
 import struct

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Log of one partition on one replica's disk. Start with {@link io.taffrail.logstore.PartitionLog}.
- * {@code docs/format.md} describes the files of a log.
+ * {@code docs/internals/format.md} describes the files of a log.
  */
 package io.taffrail.logstore;

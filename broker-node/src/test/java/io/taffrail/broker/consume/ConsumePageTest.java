@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class ConsumePageTest {
     @Test
     void everyNamedTestExists() throws IOException {
-        String page = Files.readString(Path.of("..", "docs", "consume.md"));
+        String page = Files.readString(Path.of("..", "docs", "internals", "consume.md"));
 
         assertThat(new NamedTests().missing(page)).isEmpty();
     }

@@ -13,12 +13,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that docs/groups.md names an existing test for each of its rules. */
+/** Tests that docs/internals/groups.md names an existing test for each of its rules. */
 class GroupsPageTest {
     private static final Pattern RULE = Pattern.compile("(?m)^### (G\\d+)\\. \\S");
     private static final Pattern ROW = Pattern.compile("(?m)^\\| (G\\d+) \\| (.*) \\|$");
 
-    private final String page = Files.readString(Path.of("..", "docs", "groups.md"));
+    private final String page = Files.readString(Path.of("..", "docs", "internals", "groups.md"));
 
     GroupsPageTest() throws IOException {}
 

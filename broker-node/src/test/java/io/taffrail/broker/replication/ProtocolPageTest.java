@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that docs/protocol-tests.md names an existing test for each rule of docs/protocol.md. */
+/**
+ * Tests that docs/internals/protocol-tests.md names an existing test for each rule of
+ * docs/internals/protocol.md.
+ */
 class ProtocolPageTest {
     private static final Path DOCS = Path.of("..", "docs");
     private static final Pattern RULE = Pattern.compile("(?m)^### ([PI]\\d+)\\. \\S");
@@ -22,8 +25,8 @@ class ProtocolPageTest {
     private static final Pattern NUMBER = Pattern.compile("\\b[PI]\\d+\\b");
     private static final Pattern CODE = Pattern.compile("`[^`]*`");
 
-    private final String rulesPage = Files.readString(DOCS.resolve("protocol.md"));
-    private final String testsPage = Files.readString(DOCS.resolve("protocol-tests.md"));
+    private final String rulesPage = Files.readString(DOCS.resolve("internals/protocol.md"));
+    private final String testsPage = Files.readString(DOCS.resolve("internals/protocol-tests.md"));
 
     ProtocolPageTest() throws IOException {}
 

@@ -49,8 +49,8 @@ final class DataDirectoryTest {
     }
 
     /**
-     * Reads the examples of docs/format.md. Their checksums were calculated outside of this
-     * project.
+     * Reads the examples of docs/internals/format.md. Their checksums were calculated outside of
+     * this project.
      */
     @Test
     void readsTheExamplesInTheDescriptionOfTheFormat() throws IOException {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows the manual on a real Kubernetes. docs/testing.md says how to name one. */
+/** Follows the manual on a real Kubernetes. docs/internals/testing.md says how to name one. */
 @Tag("soak")
 @Timeout(1800)
 class KubernetesIT {
@@ -56,7 +56,9 @@ class KubernetesIT {
     @BeforeAll
     static void prepare() throws IOException {
         String context = System.getProperty("kubernetes.context", "");
-        assumeTrue(!context.isEmpty(), "no Kubernetes is named: see docs/testing.md#kubernetes");
+        assumeTrue(
+                !context.isEmpty(),
+                "no Kubernetes is named: see docs/internals/testing.md#kubernetes");
         String loader = System.getProperty("kubernetes.load", "");
         assertThat(loader).as("-Dkubernetes.load, such as 'kind load image-archive'").isNotEmpty();
         kubernetes = new Guide("kubernetes.md");

@@ -30,7 +30,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the rules of docs/consume.md with the loop of the API reference, on virtual time. */
+/**
+ * Tests the rules of docs/internals/consume.md with the loop of the API reference, on virtual time.
+ */
 final class ConsumeScenarioTest {
     private static final int BATCH_RECORDS = 50;
     private static final int NEVER = Integer.MAX_VALUE;

@@ -36,9 +36,9 @@ import java.util.Queue;
 import java.util.Set;
 
 /**
- * Checks of invariants 1 to 5 and 7 of docs/groups.md in a cluster. They compare the committed log
- * of the group, as replicas store it, with the decisions of coordinators and the actions of
- * members. Only the first violation is reported.
+ * Checks of invariants 1 to 5 and 7 of docs/internals/groups.md in a cluster. They compare the
+ * committed log of the group, as replicas store it, with the decisions of coordinators and the
+ * actions of members. Only the first violation is reported.
  */
 final class GroupInvariants {
     private record Written(long offset, List<GroupRecord> records) {}

@@ -8,7 +8,9 @@ import io.taffrail.broker.group.PartitionId;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Check of invariant 7 of docs/groups.md: the position of a partition with lag moves on. */
+/**
+ * Check of invariant 7 of docs/internals/groups.md: the position of a partition with lag moves on.
+ */
 final class GroupProgress {
     /** Time to leave both ends of a broken link, one after the other, and to join again. */
     private static final long STANDSTILL_MS = 3 * SimGroup.SESSION_MS;

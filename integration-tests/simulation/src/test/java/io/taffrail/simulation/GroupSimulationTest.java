@@ -18,9 +18,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the invariants of docs/groups.md in whole clusters. A build runs one seed and plants other
- * bugs; {@code GroupHistoryTest} plants all of them in each build. {@code -Dsimulation.seed=N}
- * repeats a seed.
+ * Tests the invariants of docs/internals/groups.md in whole clusters. A build runs one seed and
+ * plants other bugs; {@code GroupHistoryTest} plants all of them in each build. {@code
+ * -Dsimulation.seed=N} repeats a seed.
  */
 final class GroupSimulationTest {
     private static final Duration FAULTS_LAST = Duration.ofSeconds(15);

@@ -226,7 +226,7 @@ public final class SimCluster {
         settle("all that was acknowledged can be read", clients::allRead, enough);
     }
 
-    /** Checks invariant 6 of docs/groups.md. */
+    /** Checks invariant 6 of docs/internals/groups.md. */
     private void settle(SimGroup settling) {
         runUntil(() -> settling.members().stream().allMatch(SimMember::isWorking), SETTLE_AT_MOST);
         if (!runUntil(() -> settling.isSettled() && writesNothing(settling), GROUP_SETTLES)) {

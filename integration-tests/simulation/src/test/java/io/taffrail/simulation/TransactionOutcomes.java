@@ -21,7 +21,7 @@ import java.util.stream.LongStream;
 
 /**
  * Transactions of a simulated cluster, with all that clients have learned about them. The numbers
- * in its messages are the invariants of docs/testing.md.
+ * in its messages are the invariants of docs/internals/testing.md.
  */
 final class TransactionOutcomes {
     private final SimWorld world;

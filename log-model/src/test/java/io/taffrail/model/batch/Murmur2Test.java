@@ -34,7 +34,7 @@ class Murmur2Test {
     void agreesWithTheTableInTheFormat() throws IOException {
         Matcher row =
                 Pattern.compile("(?m)^\\| `([^`]+)` \\| `([0-9A-F]{8})` \\| ([0-9]+) \\|$")
-                        .matcher(Files.readString(Path.of("../docs/format.md")));
+                        .matcher(Files.readString(Path.of("../docs/internals/format.md")));
         int rows = 0;
         for (; row.find(); rows++) {
             byte[] key = row.group(1).getBytes(UTF_8);

@@ -18,7 +18,10 @@ class CheckpointTest {
     private static final Checkpoint CHECKPOINT =
             new Checkpoint(new TopicPartition("orders", new TopicId(1, 2), 3), 120, 21, 120, 0, 0);
 
-    /** Example from docs/format.md. Its checksum was computed with a tool outside this project. */
+    /**
+     * Example from docs/internals/format.md. Its checksum was computed with a tool outside this
+     * project.
+     */
     private static final String ON_DISK =
             """
             taffrail-checkpoint 1

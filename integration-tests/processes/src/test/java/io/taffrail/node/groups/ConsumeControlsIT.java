@@ -39,7 +39,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests the rules C5 to C7 of docs/consume.md with bare stubs, on two partitions of 100 records.
+ * Tests the rules C5 to C7 of docs/internals/consume.md with bare stubs, on two partitions of 100
+ * records.
  */
 @ExtendWith(SharedNode.class)
 class ConsumeControlsIT {

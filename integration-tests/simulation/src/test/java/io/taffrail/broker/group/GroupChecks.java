@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 
 /**
  * Checks of the committed log and of the processed records: invariants 1, 3 and 4 of
- * docs/groups.md. Receives each batch once, when it is committed.
+ * docs/internals/groups.md. Receives each batch once, when it is committed.
  */
 public final class GroupChecks {
     /**

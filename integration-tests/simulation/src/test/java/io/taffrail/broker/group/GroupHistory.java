@@ -33,7 +33,7 @@ import java.util.TreeSet;
 /**
  * Random history of a group on the real coordinator: processes that join, work, stall and die,
  * coordinators that fail and lose uncommitted records, topics that grow and are created again. The
- * invariants of docs/groups.md are checked after every step.
+ * invariants of docs/internals/groups.md are checked after every step.
  */
 final class GroupHistory {
     private static final String GROUP = "billing";

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that the invariants of docs/groups.md hold in random histories. */
+/** Tests that the invariants of docs/internals/groups.md hold in random histories. */
 class GroupHistoryTest {
     private static final int SEEDS = 10_000;
     private static final int SLICES = 1_000;

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transaction;
 
-/** Violations of the rules in docs/transaction-rules.md, which the invariants must find. */
+/**
+ * Violations of the rules in docs/internals/transaction-rules.md, which the invariants must find.
+ */
 enum TransactionBug {
     NONE,
     /** T1: any number commits as the writer's next one. */

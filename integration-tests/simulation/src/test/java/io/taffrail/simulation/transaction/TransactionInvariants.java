@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The six invariants of docs/testing.md. They see the committed log of the coordinator, the answers
- * to clients, and the records that readers get. They do not know the planted bug.
+ * The six invariants of docs/internals/testing.md. They see the committed log of the coordinator,
+ * the answers to clients, and the records that readers get. They do not know the planted bug.
  */
 final class TransactionInvariants {
     private final ModelWorld world;

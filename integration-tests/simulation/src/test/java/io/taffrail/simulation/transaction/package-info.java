@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Random histories of transactions, which check the invariants of docs/testing.md. All classes
- * belong to the test's thread.
+ * Random histories of transactions, which check the invariants of docs/internals/testing.md. All
+ * classes belong to the test's thread.
  *
  * <p>The decisions of the coordinator and the logs of all replicas are the product's. The classes
  * named {@code Model…} replace what connects them in a broker: replication, elections, the calls
