@@ -71,6 +71,7 @@
     <netty.version>4.2.17.Final</netty.version> <!-- as gRPC needs it; its BOM chooses tcnative -->
     <nimbus.version>10.10</nimbus.version>
     <opentelemetry.version>1.69.0</opentelemetry.version>
+    <opentest4j.version>1.3.0</opentest4j.version> <!-- as JUnit needs it -->
     <pcollections.version>5.0.0</pcollections.version>
     <picocli.version>4.7.7</picocli.version>
     <playwright.version>1.64.0</playwright.version> <!-- drives Chromium in the tests of the console -->
@@ -337,6 +338,11 @@
         <version>${errorprone.version}</version>
       </dependency>
 
+      <dependency>
+        <groupId>org.opentest4j</groupId>
+        <artifactId>opentest4j</artifactId>
+        <version>${opentest4j.version}</version>
+      </dependency>
       <dependency>
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>

@@ -12,6 +12,7 @@ import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import io.taffrail.node.Command;
+import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,7 +32,7 @@ final class Chromium implements AutoCloseable {
         Command.Outcome found =
                 Command.of("sh", "-c", "command -v chromium || command -v chromium-browser").run();
         if (found.exitCode() != 0) {
-            Command.skip("the console in a browser, because chromium is not installed");
+            throw Prerequisites.missing("chromium is not installed");
         }
         playwright =
                 Playwright.create(

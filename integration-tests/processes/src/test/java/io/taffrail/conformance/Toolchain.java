@@ -130,7 +130,7 @@ enum Toolchain {
     NODE("node", "mjs") {
         @Override
         List<Library> install(Path project) throws IOException {
-            Path copy = prepared(project.resolve("source"));
+            Path copy = NodePackage.withTools();
             shell(copy, "npx tsc && npm pack --ignore-scripts --silent").run().requireDone();
             Files.writeString(project.resolve("package.json"), "{}");
             shell(
@@ -150,24 +150,6 @@ enum Toolchain {
                             Map.of()));
         }
 
-        /** Returns a copy of the package with its tools, because npm writes beside the sources. */
-        private Path prepared(Path folder) throws IOException {
-            Files.createDirectories(folder);
-            String copy =
-                    "tar -c --exclude=node_modules --exclude=build node vectors | tar -x -C '%s'";
-            shell(CLIENTS, copy.formatted(folder)).run().requireDone();
-            Command.of(
-                            "npm",
-                            "ci",
-                            "--ignore-scripts",
-                            "--prefer-offline",
-                            "--no-audit",
-                            "--no-fund")
-                    .in(folder.resolve("node"))
-                    .runToInstall();
-            return folder.resolve("node");
-        }
-
         @Override
         Command example(Path project, Path file) {
             return Command.of("node", file);
@@ -175,7 +157,7 @@ enum Toolchain {
 
         @Override
         List<Command> checks(Path folder) throws IOException {
-            Path copy = prepared(folder);
+            Path copy = NodePackage.withTools();
             Files.copy(ADAPTERS.resolve("adapter.mjs"), copy.resolve("adapter.mjs"));
             Files.copy(BENCHMARKS.resolve("bench.mjs"), copy.resolve("bench.mjs"));
             Files.copy(ADAPTERS.resolve("kafka/kafkajs.mjs"), copy.resolve("kafkajs.mjs"));

@@ -4,6 +4,7 @@ package io.taffrail.gateway;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.Command;
 import io.taffrail.testsupport.FreePorts;
+import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +22,7 @@ record Postgres(Path programs, Path data, HostPort address) implements AutoClose
      */
     static Postgres start(Path folder) throws IOException {
         if (!Files.isDirectory(VERSIONS)) {
-            Command.skip("PostgreSQL is not installed");
+            throw Prerequisites.missing("PostgreSQL is not installed");
         }
         Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxrwxrwx"));
         try (Stream<Path> versions = Files.list(VERSIONS)) {

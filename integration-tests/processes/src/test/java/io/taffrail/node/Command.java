@@ -2,8 +2,8 @@
 package io.taffrail.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -105,13 +105,10 @@ public final class Command {
      * CI=true}.
      */
     public void runToInstall() {
-        obstacle().ifPresent(Command::skip);
-    }
-
-    /** Skips the test because this machine lacks something. Fails it under {@code CI=true}. */
-    public static void skip(String obstacle) {
-        assertThat(System.getenv("CI")).as(obstacle).isNotEqualTo("true");
-        abort("not tested here: " + obstacle);
+        Optional<String> obstacle = obstacle();
+        if (obstacle.isPresent()) {
+            throw Prerequisites.missing(obstacle.get());
+        }
     }
 
     private Optional<String> obstacle() {

@@ -4,6 +4,7 @@ package io.taffrail.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.manual.Links;
+import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +32,7 @@ class PackageIT {
         Path parent = Files.createDirectory(folder.resolve("a folder"));
         Path archive = archive().orElse(null);
         if (archive == null) {
-            Command.skip("dist/target contains no package: mvn package builds it");
+            throw Prerequisites.missing("dist/target contains no package: mvn package builds it");
         }
         Command.of("tar", "-xzf", archive).in(parent).run().requireDone();
         try (Stream<Path> unpacked = Files.list(parent)) {
@@ -107,7 +108,8 @@ class PackageIT {
     void sourceTreeRunsWhatMavenHasBuilt() throws IOException {
         Command.Outcome outcome = taffrail(ROOT, "version").run();
         if (outcome.output().contains("building, because")) {
-            Command.skip("sources are newer than the last build: mvn verify builds them");
+            throw Prerequisites.missing(
+                    "sources are newer than the last build: mvn verify builds them");
         }
         assertThat(outcome.requireDone()).startsWith("taffrail ");
     }

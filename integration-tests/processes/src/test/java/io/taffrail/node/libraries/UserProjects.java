@@ -2,6 +2,7 @@
 package io.taffrail.node.libraries;
 
 import io.taffrail.node.Command;
+import io.taffrail.testsupport.Prerequisites;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,7 +123,7 @@ final class UserProjects {
             String home = FOLDERS.getOrDefault(module, module);
             Path jar = ROOT.resolve(Path.of(home, "target", module + "-" + VERSION + ".jar"));
             if (!Files.exists(jar)) {
-                Command.skip(jar + " is not built: run mvn verify");
+                throw Prerequisites.missing(jar + " is not built: run mvn verify");
             }
             entries.add(jar.toString());
         }

@@ -4,7 +4,6 @@ package io.taffrail.node.monitoring;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -18,6 +17,7 @@ import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.load.NodeChannel;
 import io.taffrail.node.load.NodeFigures;
+import io.taffrail.testsupport.Prerequisites;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -256,10 +256,8 @@ class MonitoringIT {
         try {
             process = new ProcessBuilder(command).redirectErrorStream(true).start();
         } catch (IOException e) {
-            String why = "promtool is not installed; Debian has it in the package prometheus";
-            assertThat(System.getenv("CI")).as(why).isNotEqualTo("true");
-            abort("the alert rules are not checked: " + why);
-            return;
+            throw Prerequisites.missing(
+                    "promtool is not installed; Debian has it in the package prometheus");
         }
         String output = new String(process.getInputStream().readAllBytes(), UTF_8);
         assertThat(process.waitFor()).as(output).isZero();

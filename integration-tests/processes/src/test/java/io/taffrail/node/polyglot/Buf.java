@@ -12,11 +12,12 @@ import java.util.List;
 
 /**
  * {@code buf curl}, a client that learns about the services by reflection only. It is an npm
- * package, which is installed into {@code target} once.
+ * package, which is installed once, where {@code clients/generate} also looks for it.
  */
 final class Buf {
     private static final String VERSION = System.getProperty("buf.version");
-    private static final Path HOME = Path.of("target", "buf-" + VERSION).toAbsolutePath();
+    private static final Path HOME =
+            Path.of("../../clients/target", "buf-" + VERSION).toAbsolutePath().normalize();
     private static final Path BUF = HOME.resolve(Path.of("node_modules", ".bin", "buf"));
     private static final Path INSTALLED = HOME.resolve("installed"); // written last
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -44,6 +45,10 @@ final class Buf {
                         "@bufbuild/buf@" + VERSION)
                 .runToInstall();
         Files.createFile(INSTALLED);
+    }
+
+    static Command command(Object... arguments) {
+        return Command.of(BUF, arguments);
     }
 
     /** Returns how to run shell commands that call {@code buf}. */
@@ -89,6 +94,6 @@ final class Buf {
                 new ArrayList<>(
                         List.of("curl", "--http2-prior-knowledge", "--protocol", "grpc", target));
         arguments.addAll(List.of(options));
-        return Command.of(BUF, arguments.toArray()).run();
+        return command(arguments.toArray()).run();
     }
 }

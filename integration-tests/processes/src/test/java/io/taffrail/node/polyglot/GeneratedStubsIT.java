@@ -7,6 +7,7 @@ import io.taffrail.manual.Page;
 import io.taffrail.node.Command;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
+import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileVisitResult;
@@ -103,7 +104,7 @@ class GeneratedStubsIT {
     private static void generate(Command command) throws IOException {
         Command.Outcome outcome = command.run();
         if (outcome.exitCode() != 0 && INSTALLATION.matcher(outcome.output()).find()) {
-            Command.skip(outcome.output());
+            throw Prerequisites.missing(outcome.output());
         }
         assertThat(outcome.exitCode()).as(outcome.output()).isZero();
     }

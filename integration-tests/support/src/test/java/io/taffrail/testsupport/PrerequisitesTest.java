@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.testsupport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.opentest4j.TestAbortedException;
+
+class PrerequisitesTest {
+    @Test
+    void aMissingToolSkipsTheTestOnlyOutsideOfCi() {
+        assertThat(Prerequisites.missing("no helm", false))
+                .isInstanceOf(TestAbortedException.class);
+        assertThat(Prerequisites.missing("no helm", true))
+                .isNotInstanceOf(TestAbortedException.class)
+                .hasMessageContaining("no helm");
+    }
+}
