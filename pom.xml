@@ -22,20 +22,14 @@
     <module>grpc-api</module>
     <module>log-store</module>
     <module>integration-tests/support</module>
-    <module>integration-tests/store</module>
     <module>ratis-controller</module>
     <module>broker-node</module>
-    <module>integration-tests/controller</module>
     <module>clients/java</module>
     <module>clients/java-shaded</module>
     <module>console</module>
     <module>kafka-gateway</module>
     <module>cli</module>
-    <module>integration-tests/simulation</module>
     <module>dist</module>
-    <module>deploy/tests</module>
-    <module>integration-tests/processes</module>
-    <module>integration-tests/benchmarks</module>
   </modules>
 
   <properties>
@@ -113,10 +107,15 @@
     <test.jvm.thrift>-XX:+UseSerialGC -Xmn128m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.thrift>
     <!-- Test JVMs of a module. Each costs its own warm-up, so only modules that others wait for, or whose tests wait, have more. -->
     <test.forks>1</test.forks>
-    <!-- Chooses the slices of long tests and the seeds of all properties (BuildSlice). Empty: a random one. -->
+    <!-- Chooses the slices of long tests and the seeds of all properties (BuildSlice). -->
     <test.slice>3</test.slice>
-    <test.excluded.groups>fuzz,soak</test.excluded.groups>
+    <!-- A suite is a JUnit tag (.ci/suites). Plain `mvn verify` runs the tests without one. -->
+    <suite></suite>
+    <test.suite.argument>-Dsuite=${suite}</test.suite.argument>
+    <test.excluded.groups>processes,clients,tools,upgrade,faults,seeds,soak,fuzz</test.excluded.groups>
     <test.groups></test.groups>
+    <!-- Tests provoke errors on purpose. Their output goes to target/surefire-reports/CLASS-output.txt. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
   </properties>
 
   <dependencyManagement>
@@ -553,7 +552,7 @@
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
             <!-- Without its database, jqwik tries the same values after a failure. -->
-            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} -Djqwik.database=</argLine>
+            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} ${test.suite.argument} -Djqwik.database=</argLine>
             <forkCount>${test.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
             <!-- Commands in tests must not use the developer's cluster, profiles or credentials. -->
@@ -593,6 +592,11 @@
                   <version>[3.8.1,)</version>
                   <message>Taffrail needs Maven 3.8.1 or newer.</message>
                 </requireMavenVersion>
+                <requireProperty>
+                  <property>test.suite.argument</property>
+                  <regex>-Dsuite=(|processes|clients|tools|upgrade|faults|seeds|soak|fuzz)</regex>
+                  <regexMessage>There is no suite "${suite}". The file .ci/suites lists them.</regexMessage>
+                </requireProperty>
                 <banDuplicatePomDependencyVersions/>
               </rules>
             </configuration>
@@ -656,21 +660,77 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Pfuzz: the fuzz tests alone, for -Dfuzz.minutes=10 in all -->
-      <id>fuzz</id>
+      <!-- Modules that contain only tests. -->
+      <id>tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>!true</value>
+        </property>
+      </activation>
+      <modules>
+        <module>integration-tests/store</module>
+        <module>integration-tests/controller</module>
+        <module>integration-tests/simulation</module>
+        <module>integration-tests/processes</module>
+        <module>integration-tests/suites</module>
+      </modules>
+    </profile>
+    <profile>
+      <!-- mvn package -DskipTests compiles no tests. -->
+      <id>no-tests</id>
+      <activation>
+        <property>
+          <name>skipTests</name>
+          <value>true</value>
+        </property>
+      </activation>
       <properties>
-        <test.groups>fuzz</test.groups>
-        <test.excluded.groups></test.excluded.groups>
+        <maven.test.skip>true</maven.test.skip>
+        <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
     <profile>
-      <!-- mvn verify -Psoak: the usual tests with a random seed, and their long forms -->
-      <id>soak</id>
+      <!-- -Dtest=CLASS runs a class of any suite, without its long forms. -->
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
       <properties>
-        <test.slice></test.slice>
-        <test.excluded.groups>fuzz</test.excluded.groups>
-        <test.jvm.compilers></test.jvm.compilers> <!-- these tests run for minutes -->
+        <test.excluded.groups>soak,fuzz</test.excluded.groups>
+        <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
       </properties>
+    </profile>
+    <profile>
+      <!-- -Dsuite=NAME runs the tests with that tag. Their JVMs live long enough for the second compiler. -->
+      <id>suite</id>
+      <activation>
+        <property>
+          <name>suite</name>
+        </property>
+      </activation>
+      <properties>
+        <test.groups>${suite}</test.groups>
+        <test.excluded.groups>(soak | fuzz) &amp; !${suite}</test.excluded.groups>
+        <test.jvm.compilers></test.jvm.compilers>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Modules that only one suite needs. Add -Ptools to format them, or to run one of their classes. -->
+      <id>tools</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>tools</value>
+        </property>
+      </activation>
+      <modules>
+        <module>deploy/tests</module>
+        <module>integration-tests/browser</module>
+        <module>integration-tests/benchmarks</module>
+      </modules>
     </profile>
   </profiles>
 </project>

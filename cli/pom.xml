@@ -109,7 +109,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <environmentVariables> <!-- for the nodes that tests of dev-cluster and quickstart start -->
-            <TAFFRAIL_JAVA_OPTS>${test.jvm.compilers} ${test.jvm.thrift}</TAFFRAIL_JAVA_OPTS>
+            <TAFFRAIL_JAVA_OPTS>-XX:TieredStopAtLevel=1 ${test.jvm.thrift}</TAFFRAIL_JAVA_OPTS>
           </environmentVariables>
         </configuration>
       </plugin>

@@ -85,7 +85,13 @@
   <profiles>
     <profile>
       <!-- Builds a project that uses the client and the log store as Maven dependencies. It starts Maven a second time. -->
-      <id>soak</id>
+      <id>clients</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>clients</value>
+        </property>
+      </activation>
       <build>
         <plugins>
           <plugin>

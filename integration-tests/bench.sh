@@ -25,7 +25,7 @@ build() {
     # One call of Maven, so that the modules of this tree are measured, not what was installed. Each
     # module gets such a file; that of this one is used.
     # shellcheck disable=SC2086
-    (cd "$root" && mvn -q ${MVN_ARGS:-} -pl :benchmarks -am package -Dmaven.test.skip=true \
+    (cd "$root" && mvn -q ${MVN_ARGS:-} -Ptools -pl :benchmarks -am package -Dmaven.test.skip=true \
         dependency:build-classpath -DincludeScope=runtime -Dmdep.outputFile=target/benchmark-class-path)
     touch "$class_path_file" # Maven leaves it alone if its content is the same
 }

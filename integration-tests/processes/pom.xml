@@ -13,10 +13,6 @@
   <name>Taffrail: integration-tests</name>
   <description>Drivers of real node processes, the tests that use them, and the architecture test</description>
 
-  <properties>
-    <test.forks>3</test.forks> <!-- these tests wait for processes, disks and timeouts a third of the time -->
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>
@@ -106,15 +102,23 @@
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.microsoft.playwright</groupId>
-      <artifactId>playwright</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
     <plugins>
+      <plugin>
+        <!-- The browser's tests use helpers of these tests. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>helpers</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>
@@ -129,4 +133,19 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Outside of suites, only one test starts a cluster, so two classes can run at once. -->
+      <id>plain</id>
+      <activation>
+        <property>
+          <name>!suite</name>
+        </property>
+      </activation>
+      <properties>
+        <test.forks>2</test.forks>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import picocli.CommandLine;
 
 /** Tests a development cluster as a process, with child processes that replace nodes. */
 @Timeout(180)
+@Tag("processes")
 class DevClusterTest {
     @TempDir private Path folder;
 

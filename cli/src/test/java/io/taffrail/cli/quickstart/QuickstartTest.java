@@ -22,11 +22,13 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** Tests the quickstart with child processes that replace nodes. */
+@Tag("processes")
 class QuickstartTest {
     @TempDir Path temp;
 

@@ -13,10 +13,12 @@ import java.io.InputStreamReader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the program as a process that is ended by a signal or by the reader of its output. */
+@Tag("processes")
 class InterruptedConsumeTest {
     private static final int ENDED_BY_SIGTERM = 143;
 

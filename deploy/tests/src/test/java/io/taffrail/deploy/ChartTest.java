@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests of the Helm chart and of the plain manifest that is generated from it. */
+@Tag("tools")
 final class ChartTest {
     private static final Path FOLDER = Path.of("..", "kubernetes");
     private static final String EVERY_VALUE = "--values=src/test/resources/every-value.yaml";
@@ -293,7 +294,6 @@ final class ChartTest {
     }
 
     @Test
-    @Tag("soak")
     void refusesAllKindsOfNonsense() throws IOException {
         refuses("replicas': minimum", "replicas=0", "controllers=1");
         refuses("replicas': minimum", "replicas=2");
@@ -314,7 +314,6 @@ final class ChartTest {
     }
 
     @Test
-    @Tag("soak")
     void allSizesHoldTogether() throws IOException, ConfigException {
         for (int controllers : List.of(1, 3, 5)) {
             for (int replicas : List.of(controllers, controllers + 1, 12)) {
@@ -337,7 +336,6 @@ final class ChartTest {
 
     /** Tests that a release can have another name, and that two releases do not mix. */
     @Test
-    @Tag("soak")
     void releasesHaveNamesOfTheirOwn() throws IOException, ConfigException {
         Manifest manifest = Manifest.parse(Helm.template("--name-template=orders"));
         ManifestRules.check(manifest, 3);

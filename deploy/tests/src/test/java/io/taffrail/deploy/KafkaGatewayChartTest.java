@@ -22,10 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests of the objects that the chart renders for the Kafka gateway. */
+@Tag("tools")
 final class KafkaGatewayChartTest {
     private static final String ENABLED = "--set=kafkaGateway.enabled=true";
     private static final String NODES_TLS = "--set=tls.secret=nodes,tls.principal=cert:node";

@@ -44,10 +44,12 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a controller as brokers use it: over gRPC, with a real Raft log. */
+@Tag("processes")
 class ControllerNodeTest {
     private static final String HERE = "127.0.0.1:1";
     private static final String ELSEWHERE = "127.0.0.1:2";

@@ -32,6 +32,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests a group of three with real Raft: members stop, return, lag behind and are replaced. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("processes")
 class QuorumChangeTest {
     @TempDir private Path folder;
 

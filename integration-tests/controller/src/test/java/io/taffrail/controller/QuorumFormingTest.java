@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** P5: a cluster is formed only once, even if nodes stop or lose their disks meanwhile. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("processes")
 class QuorumFormingTest {
     @TempDir private Path folder;
 

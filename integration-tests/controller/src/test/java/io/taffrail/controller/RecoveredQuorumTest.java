@@ -16,10 +16,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a group that is built from the folder of one stopped controller, on real Raft (P24). */
+@Tag("processes")
 class RecoveredQuorumTest {
     @TempDir private Path folder;
 

@@ -32,10 +32,12 @@ import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc.RaftServerProto
 import org.apache.ratis.thirdparty.io.grpc.Server;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
 import org.apache.ratis.thirdparty.io.grpc.stub.StreamObserver;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the leader of a group of three. One other member is a fake, and the third is missing. */
+@Tag("processes")
 class StuckFollowerTest {
     private static final PeerName SELF = new PeerName(1, TestSettings.DIRECTORY);
     private static final PeerName FOLLOWER = new PeerName(2, new DirectoryId(new UUID(2, 2)));

@@ -68,8 +68,13 @@ final class ClassArchive {
         Path ownClasses = ownClasses();
         List<Path> jars = entries.stream().filter(Files::isRegularFile).toList();
         List<Path> folders = entries.stream().filter(Files::isDirectory).toList();
+        Path testedModule = Path.of("target").toAbsolutePath();
         boolean modulesAreJars =
-                folders.stream().allMatch(each -> each.startsWith(ownClasses.getParent()));
+                folders.stream()
+                        .allMatch(
+                                each ->
+                                        each.startsWith(ownClasses.getParent())
+                                                || each.startsWith(testedModule));
         if (!modulesAreJars) {
             return List.of("-cp", join(entries));
         }

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Runs one fault after the other on three nodes with active clients, and checks that no record is
  * lost and that all clients continue. {@code -Dfault} selects a single fault.
  */
-@Tag("soak")
+@Tag("faults")
 class ClusterFaultsIT {
     private static final int PARTITIONS = 3;
 

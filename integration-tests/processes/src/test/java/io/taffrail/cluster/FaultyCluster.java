@@ -44,12 +44,12 @@ final class FaultyCluster implements AutoCloseable {
         this.interval = interval;
     }
 
-    /** Starts a cluster for each build: without relays, and with clients that send few records. */
+    /** Starts a cluster without relays, and with clients that send few records. */
     static FaultyCluster start(Path folder) throws IOException, InterruptedException {
         return start(folder, options(), Duration.ofMillis(20));
     }
 
-    /** Starts a cluster for soak tests: with relays, and with clients that send many records. */
+    /** Starts a cluster with relays, and with clients that send many records. */
     static FaultyCluster startForSoak(Path folder) throws IOException, InterruptedException {
         return start(folder, options().withRelays(), Duration.ofMillis(4));
     }
@@ -101,6 +101,11 @@ final class FaultyCluster implements AutoCloseable {
         TaffrailClient.await(observer.through(0).admin().createTopic(topic(name, 3, leader)));
         awaitInSync(name);
         return name;
+    }
+
+    /** Returns the values of all records of a topic. */
+    List<String> values(String topic) {
+        return operator.done("consume", topic, "--until-end").out().lines().toList();
     }
 
     void deleteTopics() {

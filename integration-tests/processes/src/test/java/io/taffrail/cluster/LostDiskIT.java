@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Deletes the whole disk of a node and continues with an empty one, with active clients. */
 @Timeout(300)
-@Tag("soak")
+@Tag("faults")
 class LostDiskIT {
     private static final int BROKER_ONLY = 3;
 

@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Workers move money in transactions, while they and the brokers are killed and paused. */
+@Tag("processes")
 class MoneyTransferIT {
     private static final int WORKERS = 2;
     private static final Duration POLL = Duration.ofMillis(50);

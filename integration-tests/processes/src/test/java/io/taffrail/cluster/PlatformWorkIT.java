@@ -24,12 +24,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the Helm chart and clients outside of Kubernetes rely on, with three processes. */
 @Timeout(180)
+@Tag("processes")
 class PlatformWorkIT {
     @TempDir private static Path folder;
     private static ClusterProcesses cluster;

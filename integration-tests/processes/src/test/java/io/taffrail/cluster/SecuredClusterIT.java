@@ -9,12 +9,14 @@ import io.taffrail.client.Credentials;
 import io.taffrail.client.admin.NewTopic;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Forms a new cluster whose nodes enforce TLS. {@link SecurityGuideIT} secures a running one. */
 @Timeout(300)
+@Tag("processes")
 class SecuredClusterIT {
     @Test
     void replicatesForAClientWithRules(@TempDir Path folder) throws Exception {

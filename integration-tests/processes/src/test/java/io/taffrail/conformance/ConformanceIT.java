@@ -36,6 +36,7 @@ import org.opentest4j.TestAbortedException;
  * -Dconformance.only=REGEX} selects cases by their names.
  */
 @Timeout(600)
+@Tag("clients")
 class ConformanceIT {
     private static final List<Class<?>> AREAS =
             List.of(

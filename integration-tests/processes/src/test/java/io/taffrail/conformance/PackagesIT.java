@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Runs the linters and the own tests of the client packages, and installs them as a user does. */
 @Timeout(900)
 @ExtendWith(SharedNode.class)
+@Tag("clients")
 class PackagesIT {
     @TempDir private Path folder;
 

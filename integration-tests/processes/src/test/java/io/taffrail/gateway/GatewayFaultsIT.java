@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Kafka's verifiable producer and consumer on two gateways, while leaders and gateways are killed.
  */
-@Tag("soak")
+@Tag("faults")
 @Timeout(900)
 class GatewayFaultsIT {
     private static final String TOPIC = "verified";

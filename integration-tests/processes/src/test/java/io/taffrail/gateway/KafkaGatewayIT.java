@@ -51,6 +51,7 @@ import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -59,6 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Kafka's clients beside Taffrail's, and clients that the gateway must refuse. */
 @ExtendWith(SharedNode.class)
 @Timeout(180)
+@Tag("processes")
 class KafkaGatewayIT {
     @TempDir private static Path folder;
     private static Taffrail taffrail;

@@ -13,6 +13,7 @@ import io.taffrail.model.access.Quota;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests input that only a real node can judge. */
 @ExtendWith(SharedNode.class)
+@Tag("processes")
 class CommandInputIT {
     @TempDir Path folder;
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that {@code produce} and {@code consume} do not change a file of lines. */
 @ExtendWith(SharedNode.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("processes")
 class FileRoundTripIT {
     private static final long BYTES = 6_000_000;
     private static final long SOAK_BYTES = 1_000_000_000;

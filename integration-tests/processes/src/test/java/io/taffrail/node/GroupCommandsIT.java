@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the commands for groups as scripts use them. */
 @ExtendWith(SharedNode.class)
 @Timeout(120)
+@Tag("processes")
 class GroupCommandsIT {
     private NodeProcess node;
     private Taffrail taffrail;

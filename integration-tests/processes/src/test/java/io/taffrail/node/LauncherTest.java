@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests {@code bin/taffrail}, also for users who cannot write to the source tree. The tree is a
  * small copy. Java and Maven are scripts that print their arguments.
  */
+@Tag("processes")
 class LauncherTest {
     private static final Path LAUNCHER = Path.of("../../bin/taffrail");
     private final Instant built = Instant.now().minusSeconds(100);

@@ -15,12 +15,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the messages and exit codes of nodes that cannot start. */
 @ExtendWith(SharedNode.class)
+@Tag("processes")
 class NodeStartFailuresIT {
     private static final int FAILED = 1;
     private static final int USAGE = 2;

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs {@code bin/taffrail} as new users do: from the package, unpacked in a folder whose name
  * contains a space, and from the source tree. Calls of Maven fail.
  */
+@Tag("processes")
 class PackageIT {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
 

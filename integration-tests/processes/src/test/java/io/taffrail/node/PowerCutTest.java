@@ -34,6 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Cuts the power of a node, in every way that the simulated disk supports, while clients are
  * active. With {@code flush=commit}, no record is lost that was acknowledged or read.
  */
+@Tag("processes")
 class PowerCutTest {
     private static final String TOPIC = "cut";
     private static final int PARTITIONS = 3;

@@ -24,12 +24,14 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that producer ids cannot exhaust a heap of 128 MiB. */
 @Timeout(240)
+@Tag("processes")
 class ProducerLimitIT {
     private static final int IDS = 656_000;
     private static final int IDS_PER_REQUEST = 4000;

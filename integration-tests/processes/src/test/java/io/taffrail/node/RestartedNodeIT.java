@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Stops and kills a node while producers and readers are active. */
+@Tag("processes")
 class RestartedNodeIT {
     private static final String TOPIC = "killed";
     private static final int PARTITIONS = 4;

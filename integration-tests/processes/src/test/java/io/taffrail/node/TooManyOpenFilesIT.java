@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * with Maven.
  */
 @EnabledOnOs(OS.LINUX)
+@Tag("processes")
 class TooManyOpenFilesIT {
     private static final int PARTITIONS = 50;
     private static final String TOPIC = "crowded";

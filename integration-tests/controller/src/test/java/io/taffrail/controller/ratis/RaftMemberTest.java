@@ -33,10 +33,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.apache.ratis.util.TimeDuration;
 import org.apache.ratis.util.function.CheckedConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a single member with real Raft on a real disk. */
+@Tag("processes")
 class RaftMemberTest {
     private static final long DEADLINE_SECONDS = 60;
 

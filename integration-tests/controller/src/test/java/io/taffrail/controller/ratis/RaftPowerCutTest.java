@@ -33,10 +33,12 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
 import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests real Raft on a file system that keeps names only once their folder was forced. */
+@Tag("processes")
 class RaftPowerCutTest {
     private static final long DEADLINE_SECONDS = 60;
     private static final long TERM = 5;

@@ -10,10 +10,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the errors of a broker that cannot reach any controller. */
+@Tag("processes")
 class LonelyBrokerErrorsIT {
     @TempDir private static Path folder;
     private static NodeProcess node;

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Provokes the errors of a node that stops, and of the restarted node. That one has damaged logs,
  * less free disk space than it must keep, and connections that it soon closes because of their age.
  */
+@Tag("processes")
 class RestartedNodeErrorsIT {
     private static final int ENTRY_HEADER_BYTES = 94;
     private static final String NEVER_ENOUGH_ROOM = "disk.reserve.bytes=1125899906842624";

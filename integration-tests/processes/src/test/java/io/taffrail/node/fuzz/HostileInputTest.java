@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * release the memory afterwards. A client on another connection must not be disturbed.
  */
 @ExtendWith(SharedNode.class)
+@Tag("processes")
 class HostileInputTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final Duration ANSWER = Duration.ofSeconds(10);

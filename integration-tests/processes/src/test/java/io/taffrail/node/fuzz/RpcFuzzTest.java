@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * round the node must be healthy, and must append and return a record. It must not answer with
  * codes for its own failures. The long test runs for its share of {@code -Dfuzz.minutes}.
  */
+@Tag("processes")
 class RpcFuzzTest {
     private static final Duration LIMIT = Duration.ofSeconds(60);
     private static final int CALLS_PER_ROUND = 64;

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A client floods a node that has 128 MiB of heap with groups and members (G18). */
 @Timeout(240)
+@Tag("processes")
 class GroupFloodIT {
     private static final String TOPIC = "flooded";
     private static final int PARTITIONS = 10;

@@ -19,6 +19,7 @@ import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs {@link Application} over TLS, with the versions of libraries that other projects' BOMs
  * impose.
  */
+@Tag("clients")
 class ClientLibrariesIT {
     private static final String BOOT = "org.springframework.boot:spring-boot-dependencies:";
     private static final Project BOOT_3 = new Project(BOOT + "3.5.6", false);

@@ -10,11 +10,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests that 3,000 readers on 30 connections cost nearly nothing while there are no records. */
 @ExtendWith(SharedNode.class)
+@Tag("processes")
 class IdleConnectionsTest {
     private static final int CONNECTIONS = 30;
     private static final int SLOTS = 100;

@@ -8,6 +8,7 @@ import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Reads 200 partitions through one stream. A partition without credit must not delay the others.
  */
 @ExtendWith(SharedNode.class)
+@Tag("processes")
 class ManySlotsTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final int SLOTS = 200;

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the limits of replicas on a node with a heap of 128 MiB. */
+@Tag("processes")
 class ReplicaLimitIT {
     private static final List<String> SMALL =
             List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+ExitOnOutOfMemoryError");

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Tests that slow readers use no more memory of a node than their credit allows. */
 @ExtendWith(SharedNode.class)
+@Tag("processes")
 class SlowReaderTest {
     private static final Duration LIMIT = Duration.ofSeconds(90);
     private static final long MB = 1 << 20;

@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -227,6 +228,7 @@ class MonitoringIT {
     }
 
     @Test
+    @Tag("tools")
     void prometheusAcceptsTheAlertsAndTheQueriesOfTheDashboard(@TempDir Path folder)
             throws IOException, InterruptedException {
         promtool("check", "rules", ALERTS.toString(), rulesOf(DASHBOARD, folder).toString());

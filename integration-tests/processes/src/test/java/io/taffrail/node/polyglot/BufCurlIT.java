@@ -12,12 +12,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Base64;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests calls from a shell without stubs, by a tool that uses reflection. */
 @ExtendWith(SharedNode.class)
+@Tag("tools")
 class BufCurlIT {
     private static final String LOG = "taffrail.v1.LogService/";
     private static final String ADMIN = "taffrail.v1.AdminService/";

@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  * commands for Go and Java compile for up to a minute, so only the soak runs them.
  */
 @ExtendWith(SharedNode.class)
+@Tag("clients")
 class GeneratedStubsIT {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
     private static final Set<String> NOT_IN_A_CHECKOUT = Set.of("target", ".git");

@@ -7,6 +7,7 @@ import io.taffrail.node.Command;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import java.io.IOException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * the modules {@code test_*.py} among the resources.
  */
 @ExtendWith(SharedNode.class)
+@Tag("clients")
 class PythonClientIT {
     @Test
     void passes(NodeProcess node) throws IOException {

@@ -30,12 +30,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the examples of the Python package, unchanged. */
 @Timeout(300)
+@Tag("clients")
 class PythonExamplesIT {
     static final Path EXAMPLES =
             Path.of("../..", "clients", "python", "examples").toAbsolutePath().normalize();

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * must be served.
  */
 @Timeout(120)
+@Tag("processes")
 class AbuseIT {
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 

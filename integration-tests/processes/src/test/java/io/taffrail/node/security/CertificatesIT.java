@@ -34,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests of a node with 128 MiB of heap, whose API port has a certificate from another CA. */
 @Timeout(120)
+@Tag("processes")
 class CertificatesIT {
     private static final String HOST = "127.0.0.1";
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fills the limits of groups, replicas and producers together, on a node with 128 MiB of heap. */
-@Tag("soak")
+@Tag("faults")
 @Timeout(600)
 class FullLimitsIT {
     private static final String TOPIC = "wide";

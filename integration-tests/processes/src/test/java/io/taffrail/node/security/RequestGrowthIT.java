@@ -44,12 +44,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Sends requests of allowed size that grow inside a node with 128 MiB of heap. */
 @Timeout(120)
+@Tag("processes")
 class RequestGrowthIT {
     private static final String TOPIC = "orders";
 

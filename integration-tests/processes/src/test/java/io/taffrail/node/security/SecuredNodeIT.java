@@ -8,11 +8,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the tests that share one secured node. Each has its own principals and topics. */
 @Timeout(120)
+@Tag("processes")
 class SecuredNodeIT {
     private static SecuredNode node;
     private static HostPort raft;

@@ -36,12 +36,14 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Walks through the console of three nodes in a browser. */
 @Timeout(300)
+@Tag("tools")
 class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=alert(1)>\"'</pre><b>bold";
     private static final HttpClient HTTP = HttpClient.newHttpClient();

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * which it must not lend.
  */
 @Timeout(180)
+@Tag("tools")
 class ConsoleSignInIT {
     @TempDir private static Path folder;
     private static Chromium chromium;
