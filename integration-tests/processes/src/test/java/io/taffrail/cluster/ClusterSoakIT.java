@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.cluster.Fault.Stage;
+import io.taffrail.testseed.BuildSlice;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Long form of {@link ClusterFaultsIT}: runs random faults on one cluster for {@code
  * -Dsoak.minutes} (60). Each round has its own topic, which is checked at the end of the round.
- * {@code -Dsoak.seed} determines the order of faults, and {@code -Dsoak.faults} limits them to
+ * {@code -Dtest.slice} determines the order of faults, and {@code -Dsoak.faults} limits them to
  * some.
  */
 class ClusterSoakIT {
@@ -36,10 +37,10 @@ class ClusterSoakIT {
     @Tag("soak")
     void losesNothingThroughFaultAfterFault() throws Exception {
         assumeTrue(ClusterProcesses.canRelay(), "relays need Linux to tell nodes apart");
-        long seed = Long.getLong("soak.seed", new Random().nextLong());
+        long seed = BuildSlice.firstSeed();
         Random random = new Random(seed);
         Instant end = Instant.now().plus(Duration.ofMinutes(Long.getLong("soak.minutes", 60)));
-        System.err.printf("soak.seed=%d; data and logs, if it fails: %s%n", seed, folder);
+        System.err.printf("data and logs, if it fails: %s%n", folder);
         try (FaultyCluster cluster = FaultyCluster.startForSoak(folder)) {
             for (int round = 0; Instant.now().isBefore(end); round++) {
                 play(cluster, round, random);

@@ -6,8 +6,8 @@ import java.util.Random;
 /**
  * Number that decides which slice of a long test runs in this build, and the seeds of all
  * properties. The parent POM sets it as {@code test.slice}, so every build of a commit runs the
- * same cases. If it is empty, as with {@code -Psoak}, each test JVM chooses one and prints it.
- * Thread-safe.
+ * same cases. {@code .ci/soak} passes random ones. Without it, as in an IDE, each test JVM chooses
+ * one and prints it. Thread-safe.
  */
 public final class BuildSlice {
     private static final long NUMBER = choose(System.getProperty("test.slice", ""));
@@ -31,6 +31,11 @@ public final class BuildSlice {
     /** Returns random numbers, the same ones each time that this slice runs. */
     public static Random random() {
         return new Random(NUMBER);
+    }
+
+    /** Returns the first of a billion consecutive seeds that no other slice has. */
+    public static long firstSeed() {
+        return NUMBER * 1_000_000_000L;
     }
 
     /** Returns the argument that repeats this build's slices, for messages of failing tests. */

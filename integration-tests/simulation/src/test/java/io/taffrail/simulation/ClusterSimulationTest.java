@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Test;
 /**
  * Clusters keep what they acknowledged through all kinds of faults, and work again once the faults
  * have ended. A build runs the seeds of its slice, see {@link BuildSlice}. A failure names its
- * seed: {@code -Dsimulation.seed=N} runs it alone, {@code -Dsimulation.first=N} starts there.
+ * seed: {@code -Dsimulation.seed=N} runs it alone.
  */
 final class ClusterSimulationTest {
     private static final Duration FAULTS_LAST = Duration.ofSeconds(15);
     private static final int MOST_SEEDS = Integer.getInteger("simulation.seeds", 100);
-    private static final long LONG_SEEDS = Long.getLong("simulation.long.seeds", 20_000);
+    private static final int SLICED_SEEDS = 5_000;
     private static final int ENOUGH_FAILURES = 20;
 
     @Test
@@ -55,32 +55,33 @@ final class ClusterSimulationTest {
         runSlice(3, MOST_SEEDS / 2, SimOptions.USUAL, SimFault.withDisksSetBack());
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedWhenADiskIsSetBackForLong() {
-        runAll(LONG_SEEDS / 4, SimOptions.USUAL, SimFault.withDisksSetBack());
+        runLong(25, SimOptions.USUAL, SimFault.withDisksSetBack());
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedThroughEverythingForLong() {
-        runAll(LONG_SEEDS, SimOptions.ROOMY, SimFault.all());
+        runLong(100, SimOptions.ROOMY, SimFault.all());
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedWithoutFsyncForLong() {
-        runAll(LONG_SEEDS / 4, SimOptions.ROOMY.withFlush("os"), SimFault.sparingMemory());
+        runLong(25, SimOptions.ROOMY.withFlush("os"), SimFault.sparingMemory());
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedWithOneReplicaForLong() {
-        runAll(LONG_SEEDS / 4, SimOptions.ALONE, SimFault.ofOneBroker());
+        runLong(25, SimOptions.ALONE, SimFault.ofOneBroker());
     }
 
-    private static void runAll(long seeds, SimOptions options, Set<SimFault> faults) {
-        run(Long.getLong("simulation.first", 1), seeds, seeds, options, faults);
+    private static void runLong(int usual, SimOptions options, Set<SimFault> faults) {
+        long seeds = LongRun.count(usual);
+        run(BuildSlice.firstSeed(), seeds, seeds + MOST_SEEDS, options, faults);
     }
 
     /**
@@ -90,8 +91,8 @@ final class ClusterSimulationTest {
      * @param most seeds in a slice; if a fault has not taken place by then, the test fails
      */
     private static void runSlice(int least, int most, SimOptions options, Set<SimFault> faults) {
-        long first = 1 + (long) most * BuildSlice.of((int) (LONG_SEEDS / 4 / most));
-        run(Long.getLong("simulation.first", first), least, most, options, faults);
+        long first = 1 + (long) most * BuildSlice.of(SLICED_SEEDS / most);
+        run(first, least, most, options, faults);
     }
 
     private static void run(

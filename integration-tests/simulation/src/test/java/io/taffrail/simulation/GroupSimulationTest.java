@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.taffrail.broker.group.GroupBug;
 import io.taffrail.testseed.BuildSlice;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -18,16 +18,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the invariants of docs/internals/groups.md in whole clusters. A build runs one seed and
- * plants other bugs; {@code GroupHistoryTest} plants all of them in each build. {@code
- * -Dsimulation.seed=N} repeats a seed.
+ * Tests the invariants of docs/internals/groups.md in whole clusters. {@code -Dsimulation.seed=N}
+ * repeats a seed.
  */
 final class GroupSimulationTest {
     private static final Duration FAULTS_LAST = Duration.ofSeconds(15);
     private static final Duration SLOWNESS_LASTS = Duration.ofSeconds(50);
     private static final Set<SimFault> OF_GROUPS = SimFault.ofGroupsAnd(Set.of());
     private static final Set<SimFault> ALL = SimFault.ofGroupsAnd(SimFault.all());
-    private static final int SEEDS = Integer.getInteger("simulation.group.seeds", 50);
+    private static final int SEEDS = 50;
     private static final int SEEDS_FOR_BUGS = 300;
 
     private static SimRun run(long seed, SimOptions options, GroupBug bug, Set<SimFault> faults) {
@@ -53,11 +52,15 @@ final class GroupSimulationTest {
                 .containsAnyElementsOf(OF_GROUPS);
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @Test
     void aGroupSkipsNothingForLong() {
         Set<SimFault> done = EnumSet.noneOf(SimFault.class);
-        LongStream.rangeClosed(1, SEEDS).forEach(seed -> done.addAll(holds(seed)));
+        LongRun.seeds(10).forEach(seed -> done.addAll(holds(seed)));
+        // Fixed seeds add the rare faults, because fresh ones can miss them by chance.
+        for (long seed = 1; seed <= SEEDS && !done.equals(ALL); seed++) {
+            done.addAll(holds(seed));
+        }
         assertThat(done).isEqualTo(ALL);
     }
 
@@ -78,32 +81,27 @@ final class GroupSimulationTest {
         progresses(Long.getLong("simulation.seed", 1L + BuildSlice.of(SEEDS)));
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @Test
     void slowMembersProgressForLong() {
-        assertAll(LongStream.rangeClosed(1, SEEDS).mapToObj(seed -> () -> progresses(seed)));
-    }
-
-    @Test
-    void oneOfThePlantedBugsIsFound() {
-        List<GroupBug> bugs = List.copyOf(EnumSet.complementOf(EnumSet.of(GroupBug.NONE)));
-        GroupBug bug = bugs.get(BuildSlice.of(bugs.size()));
-        assertThat(seedThatFinds(bug)).describedAs("%s", bug).isPresent();
+        assertAll(LongRun.seeds(6).mapToObj(seed -> () -> progresses(seed)));
     }
 
     @Tag("soak")
+    @Tag("seeds")
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void eachPlantedBugIsFound(GroupBug bug) {
-        SimRun without =
-                run(seedThatFinds(bug).orElseThrow(), SimOptions.USUAL, GroupBug.NONE, faults(bug));
+    void eachPlantedBugIsFound(GroupBug bug) throws IOException {
+        SimRun without = run(seedThatFinds(bug), SimOptions.USUAL, GroupBug.NONE, faults(bug));
         assertThat(without.wrong()).describedAs(without::report).isEmpty();
     }
 
-    private static OptionalLong seedThatFinds(GroupBug bug) {
-        return LongStream.rangeClosed(1, SEEDS_FOR_BUGS)
-                .filter(seed -> !run(seed, SimOptions.USUAL, bug, faults(bug)).isRight())
-                .findFirst();
+    private static long seedThatFinds(GroupBug bug) throws IOException {
+        return KnownSeeds.ofThisBuild()
+                .require(
+                        bug,
+                        LongStream.rangeClosed(1, SEEDS_FOR_BUGS),
+                        seed -> !run(seed, SimOptions.USUAL, bug, faults(bug)).isRight());
     }
 
     /** Returns the faults among which a bug is looked for. Others would only make it rare. */

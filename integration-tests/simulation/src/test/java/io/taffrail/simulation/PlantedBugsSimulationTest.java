@@ -4,10 +4,10 @@ package io.taffrail.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.testseed.BuildSlice;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -36,38 +36,14 @@ final class PlantedBugsSimulationTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void isConvicted(PlantedBug bug) {
-        OptionalLong convicting =
-                LongStream.concat(LongStream.of(knownSeed(bug)), LongStream.rangeClosed(1, SEEDS))
-                        .filter(seed -> bug.isConvictedBy(run(seed, bug, bug).wrong()))
-                        .findFirst();
-        assertThat(convicting).describedAs("%s within %d seeds", bug, SEEDS).isPresent();
-        if (convicting.getAsLong() != knownSeed(bug)) {
-            System.err.printf("%s: knownSeed should be %d%n", bug, convicting.getAsLong());
-        }
-    }
-
-    /**
-     * Returns the seed that is tried first. After a change to the product it may no longer find the
-     * bug. Then the test searches for another one and prints it, to be written here.
-     */
-    private static long knownSeed(PlantedBug bug) {
-        return switch (bug) {
-            case STALE_ACKNOWLEDGEMENT -> 101;
-            case DUPLICATE_ANSWERED_EARLY -> 2;
-            case TORN_TAIL_TAKEN_FOR_HARMLESS -> 13;
-            case TOMBSTONES_WAIT_FOR_NOBODY -> 5;
-            case MIN_ISR_OF_THE_MAXIMAL_ISR -> 5;
-            case JOINS_BEFORE_IT_HAS_EVERYTHING -> 4;
-            case NO_FSYNC_AFTER_RECOVERY -> 5;
-            case COMMITTED_RECORDS_TRUNCATED -> 11;
-            case ACKNOWLEDGED_BEFORE_FSYNC -> 5;
-            case BROKER_EPOCH_IGNORED -> 13;
-            case ISR_RACES_WITH_MIN_ISR -> 3;
-            case LEADER_EPOCH_IGNORED -> 47;
-            case NO_TRUNCATION -> 4;
-            default -> 1;
-        };
+    @Tag("seeds")
+    @Tag("soak")
+    void isConvicted(PlantedBug bug) throws IOException {
+        KnownSeeds.ofThisBuild()
+                .require(
+                        bug,
+                        LongStream.rangeClosed(1, SEEDS),
+                        seed -> bug.isConvictedBy(run(seed, bug, bug).wrong()));
     }
 
     /** Tests that the faults which are chosen for a bug do not fail a correct cluster. */
@@ -83,7 +59,7 @@ final class PlantedBugsSimulationTest {
                 .toList();
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @ParameterizedTest
     @MethodSource("withOwnFaults")
     void isNotConvictedWithout(PlantedBug bug) {

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.taffrail.testseed.BuildSlice;
 import java.time.Duration;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class TransactionSimulationTest {
     private static final Duration FAULTS_LAST = Duration.ofSeconds(15);
     private static final SimOptions OPTIONS = SimOptions.ROOMY.withWriters();
-    private static final int SEEDS = Integer.getInteger("simulation.writer.seeds", 200);
+    private static final int SEEDS = 200;
 
     private static SimRun holds(long seed) {
         SimRun run = SimRun.of(seed, OPTIONS, PlantedBug.NONE, SimFault.all(), FAULTS_LAST);
@@ -30,14 +29,13 @@ final class TransactionSimulationTest {
         holds(Long.getLong("simulation.seed", 1L + BuildSlice.of(SEEDS)));
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @Test
     void transactionsAreWholeForLong() {
-        long first = Long.getLong("simulation.first", 1);
-        assertAll(LongStream.range(first, first + SEEDS).mapToObj(seed -> () -> holds(seed)));
+        assertAll(LongRun.seeds(10).mapToObj(seed -> () -> holds(seed)));
     }
 
-    @Tag("soak")
+    @Tag("seeds")
     @Test
     void aSeedDeterminesItsRun() {
         assertThat(holds(1).trace()).isEqualTo(holds(1).trace());

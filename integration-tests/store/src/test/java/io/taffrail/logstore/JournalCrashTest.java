@@ -37,6 +37,12 @@ class JournalCrashTest {
         crashEverywhere(BuildSlice.random().nextInt(Integer.MAX_VALUE), SLICES, JournalBug.NONE);
     }
 
+    @Tag("seeds")
+    @Test
+    void keepsWhatItAcknowledgedInEveryOperation() throws IOException {
+        crashEverywhere(BuildSlice.firstSeed(), 1, JournalBug.NONE);
+    }
+
     static LongStream soakSeeds() {
         return BuildSlice.random().longs(SOAK_SEEDS, 0, Integer.MAX_VALUE);
     }
@@ -50,6 +56,7 @@ class JournalCrashTest {
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Tag("seeds")
     void findsAPlantedBug(JournalBug bug) {
         assertThatThrownBy(() -> crashEverywhere(SEED_FOR_BUGS, SLICES, bug))
                 .isInstanceOf(AssertionError.class)

@@ -50,12 +50,23 @@ class LogCrashTest {
     @ParameterizedTest
     @EnumSource
     void keepsWhatItAcknowledged(CrashScript script) {
+        crashInEveryNth(SLICES, script);
+    }
+
+    @Tag("seeds")
+    @ParameterizedTest
+    @EnumSource
+    void keepsWhatItAcknowledgedInEveryOperation(CrashScript script) {
+        crashInEveryNth(1, script);
+    }
+
+    private static void crashInEveryNth(int distance, CrashScript script) {
         long operations = CrashRun.operations(script);
         assertThat(operations).isGreaterThan(20);
         int rotation = BuildSlice.of(SLICES * CUTS.size()) / SLICES;
-        for (long operation = 1L + BuildSlice.of(SLICES);
+        for (long operation = 1L + BuildSlice.of(distance);
                 operation <= operations + 1;
-                operation += SLICES) {
+                operation += distance) {
             for (StopMode mode : MODES) {
                 new CrashRun(script, operation, mode, CUTS.get(rotation++ % CUTS.size())).judge();
             }

@@ -10,6 +10,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.testseed.BuildSlice;
 import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.SimulatedDisk;
 import java.io.IOException;
@@ -61,7 +62,7 @@ class LogStoreFuzzTest {
         long deadline =
                 System.nanoTime()
                         + Duration.ofSeconds(Long.getLong("fuzz.minutes", 10) * 20).toNanos();
-        for (long seed = 1_000_000; System.nanoTime() < deadline; seed++) {
+        for (long seed = BuildSlice.firstSeed(); System.nanoTime() < deadline; seed++) {
             tryOnce(seed);
         }
     }

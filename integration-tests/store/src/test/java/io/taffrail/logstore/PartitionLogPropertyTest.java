@@ -41,7 +41,7 @@ class PartitionLogPropertyTest {
     }
 
     static LongStream soakSeeds() {
-        return LongStream.range(0, SEEDS);
+        return LongStream.range(BuildSlice.firstSeed(), BuildSlice.firstSeed() + SEEDS);
     }
 
     @ParameterizedTest

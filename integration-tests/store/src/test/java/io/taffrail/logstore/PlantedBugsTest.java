@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
  * disk that lies or by changed files, and must be found for the right reason. The same crashes
  * without the bug pass.
  */
+@Tag("seeds")
 class PlantedBugsTest {
     private static final String LOST = "acknowledged end";
 

@@ -5,6 +5,7 @@ import com.sun.management.ThreadMXBean;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.testseed.BuildSlice;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -17,8 +18,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Fuzz test of every entry point of this package that takes untrusted bytes. Only the documented
  * exceptions may be thrown, and no attempt may allocate more memory than its limits allow. A short
- * run is part of every build, a long one starts with {@code -Pfuzz -Dfuzz.minutes=...}. A failure
- * prints its seed.
+ * run is part of every build, a long one starts with {@code -Dsuite=fuzz -Dfuzz.minutes=...}. A
+ * failure prints its seed.
  */
 class BatchFuzzTest {
     private static final int SHORT_TRIES = 2_000;
@@ -214,7 +215,7 @@ class BatchFuzzTest {
         Duration each =
                 Duration.ofMinutes(Integer.getInteger("fuzz.minutes", 1))
                         .dividedBy(Door.values().length);
-        Random seeds = new Random();
+        Random seeds = BuildSlice.random();
         long end = System.nanoTime() + each.toNanos();
         while (System.nanoTime() - end < 0) {
             tryOnce(door, seeds.nextLong());

@@ -96,7 +96,7 @@ class RpcFuzzTest {
         long deadline =
                 System.nanoTime()
                         + Duration.ofSeconds(Long.getLong("fuzz.minutes", 10) * 20).toNanos();
-        long first = 1_000_000;
+        long first = BuildSlice.firstSeed();
         long seed = first;
         for (; System.nanoTime() < deadline; seed += CALLS_PER_ROUND) {
             round(seed);

@@ -4,6 +4,7 @@ package io.taffrail.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.BrokenInvariantException;
+import io.taffrail.simulation.LongRun;
 import io.taffrail.testseed.BuildSlice;
 import java.util.Optional;
 import java.util.stream.LongStream;
@@ -54,13 +55,14 @@ class GroupHistoryTest {
     }
 
     @Test
-    @Tag("soak")
-    void theInvariantsHoldInAllHistories() {
-        holds(LongStream.range(0, SEEDS));
+    @Tag("seeds")
+    void theInvariantsHoldInManyHistories() {
+        holds(LongRun.seeds(200));
     }
 
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    @Tag("seeds")
     void aPlantedBugIsFound(GroupBug bug) {
         assertThat(LongStream.range(0, SEEDS_FOR_BUGS))
                 .anyMatch(seed -> violation(seed, bug).isPresent());
