@@ -109,6 +109,7 @@
     <test.forks>1</test.forks>
     <!-- Chooses the slices of long tests and the seeds of all properties (BuildSlice). -->
     <test.slice>3</test.slice>
+    <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
     <!-- A suite is a JUnit tag (.ci/suites). Plain `mvn verify` runs the tests without one. -->
     <suite></suite>
     <test.suite.argument>-Dsuite=${suite}</test.suite.argument>
@@ -552,7 +553,7 @@
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
             <!-- Without its database, jqwik tries the same values after a failure. -->
-            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} ${test.suite.argument} -Djqwik.database=</argLine>
+            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} ${test.suite.argument} "-Djava.io.tmpdir=${test.tmpdir}" -Djqwik.database=</argLine>
             <forkCount>${test.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
             <!-- Commands in tests must not use the developer's cluster, profiles or credentials. -->

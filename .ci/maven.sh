@@ -1,0 +1,88 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+#
+# Runs Maven with a time limit, and reads the reports of its tests.
+
+export CI=true # a missing tool fails its test instead of skipping it
+readonly OUT_OF_TIME=124
+job=     # process group of the running Maven, with its test JVMs and their nodes
+scratch= # temporary folder of its tests
+
+die() {
+  echo "$0: $*" >&2
+  exit 2
+}
+
+# Ends the running Maven and all that it started, and removes the files and mounts of its tests.
+end_job() {
+  [[ -n $job ]] || return 0
+  { kill -KILL -- "-$job" && wait "$job"; } 2>/dev/null || true
+  job=
+  if [[ -r /proc/mounts ]]; then
+    awk -v folder="$scratch/" 'index($2, folder) == 1 { print $2 }' /proc/mounts | xargs -r umount --lazy
+  fi
+  [[ ${1:-} == keep-files ]] || rm -rf "$scratch" || true
+}
+trap end_job EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM HUP
+
+# Runs Maven, and returns its exit code or OUT_OF_TIME.
+#
+#   $1   value of SECONDS at which the time is up
+#   $2   file that receives a copy of the output
+#   ...  arguments of Maven
+maven_until() {
+  local deadline=$1 log=$2 code=0
+  shift 2
+  reports '*' -delete
+  scratch=$(mktemp -d)
+  chmod 755 "$scratch" # some tests run programs as another user
+  set -m               # gives the job its own process group
+  (mvn --batch-mode --no-transfer-progress "-Dtest.tmpdir=$scratch" "$@" 2>&1 | tee "$log") </dev/null &
+  job=$!
+  set +m
+  while kill -0 "$job" 2>/dev/null; do
+    if ((SECONDS >= deadline)); then
+      end_job
+      return $OUT_OF_TIME
+    fi
+    sleep 0.2
+  done
+  wait "$job" || code=$?
+  if ((code == 0)); then end_job; else end_job keep-files; fi
+  rmdir "$scratch" 2>/dev/null || true
+  return $code
+}
+
+# Applies the actions of find to the reports whose names match $1.
+reports() {
+  find . -maxdepth 5 -path '*/target/surefire-reports/*' -name "$@"
+}
+
+class_reports() {
+  reports '*.txt' ! -name '*-output.txt' -exec cat {} +
+}
+
+# Prints the numbers of passed, failed and skipped tests.
+test_counts() {
+  class_reports | awk '/^Tests run:/ { all += $3; failed += $5 + $7; skipped += $9 }
+    END { print all - failed - skipped, failed + 0, skipped + 0 }'
+}
+
+slowest_classes() {
+  class_reports | awk '/^Tests run:/ { gsub(/,/, "", $12); sub(/.*\./, "", $NF); printf "%7d s  %s\n", $12, $NF }' |
+    sort -rn | sed -n 1,5p
+}
+
+reasons_to_skip() {
+  reports 'TEST-*.xml' -exec sed -n 's/.*<skipped.*TestAbortedException: \(Assumption failed: \)*/    skipped: /p' {} + | sort -u
+}
+
+failures() {
+  class_reports | awk '/<<< (FAILURE|ERROR)!/ { left = 12 } left-- > 0 && lines++ < 80 { print substr($0, 1, 300) }'
+}
+
+clock() {
+  printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
+}

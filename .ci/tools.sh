@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: Apache-2.0
+# shellcheck shell=bash
+#
+# Installs the programs that the tests cannot install themselves, or names them.
+
+may_use_apt() {
+  ((EUID == 0)) && command -v apt-get >/dev/null
+}
+
+# Exits unless the program $1 is present. $2 says what to install.
+require() {
+  command -v "$1" >/dev/null || die "$1 is not on the PATH: install $2"
+}
+
+# Installs Debian's package $2 unless the program $1 is present.
+install_package() {
+  if ! command -v "$1" >/dev/null && may_use_apt; then
+    echo "installing $2"
+    apt-get -qq update
+    DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 install --no-install-recommends "$2" >/dev/null
+  fi
+  require "$1" "it, on Debian with: sudo apt-get install $2"
+}
+
+# Only unpacks Debian's package, because installing it would start a Prometheus server.
+install_promtool() {
+  local folder=$PWD/target/prometheus
+  PATH=$PATH:$folder/usr/bin
+  if ! command -v promtool >/dev/null && command -v apt-get >/dev/null; then
+    ! may_use_apt || apt-get -qq update
+    rm -rf "$folder"
+    mkdir -p "$folder"
+    (cd "$folder" && apt-get -qq download prometheus && dpkg-deb --extract prometheus_*.deb .)
+  fi
+  require promtool "Prometheus"
+}
+
+# Debian's Go and Node are too old, so they are only named.
+install_languages() {
+  require python3 "Python 3.11 with its module venv"
+  require go "the Go version of clients/go/go.mod"
+  require npm "Node 20.19 or newer"
+  install_package gcc build-essential # for Go's race detector
+}
+
+# Installs the tools of the suite $1.
+install_tools() {
+  require mvn "a JDK 17 and Maven 3.8.1, or newer ones"
+  case $1 in
+    upgrade) install_package git git ;;
+    clients)
+      install_languages
+      install_package git git
+      ;;
+    tools)
+      require npm "Node 20.19 or newer"
+      command -v chromium-browser >/dev/null || install_package chromium chromium
+      install_package git git
+      install_package openssl openssl
+      install_package shellcheck shellcheck
+      install_promtool
+      ;;
+    soak)
+      install_tools clients
+      install_package curl curl
+      install_package jq jq
+      install_package kcat kcat
+      install_package openssl openssl
+      install_package pg_ctlcluster postgresql
+      ;;
+  esac
+}
