@@ -3,7 +3,6 @@ package io.taffrail.broker.fetch;
 
 import io.taffrail.api.v1.Opened;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
@@ -12,22 +11,22 @@ import io.taffrail.model.cluster.MetadataImage;
 final class Announcement {
     private Announcement() {}
 
-    static Opened of(FetchServices services, PartitionLeader leader, long nextOffset) {
+    static Opened of(FetchServices services, ReadableLog log, long nextOffset) {
         FetchEnvironment environment = services.environment();
         ClusterView cluster = environment.cluster();
         MetadataImage image = cluster.image();
         Opened.Builder opened =
                 Opened.newBuilder()
-                        .setTopicId(leader.partition().topicId().toString())
+                        .setTopicId(log.partition().topicId().toString())
                         .setClusterId(cluster.clusterId())
                         .setLeaderId(environment.brokerId())
-                        .setLeaderEpoch(leader.leaderEpoch())
-                        .setPartitionCount(leader.partitionCount())
-                        .setMaxBatchBytes(leader.config().maxMessageBytes())
+                        .setLeaderEpoch(log.leaderEpoch())
+                        .setPartitionCount(log.partitionCount())
+                        .setMaxBatchBytes(log.config().maxMessageBytes())
                         .setIdleIntervalMs((int) services.limits().idleInterval().toMillis())
-                        .setNext(Places.before(leader, nextOffset))
+                        .setNext(Places.before(log, nextOffset))
                         .setFeatureLevel(image.featureLevel())
-                        .setUsesAppendTime(leader.config().timestampType() == TimestampType.APPEND);
+                        .setUsesAppendTime(log.config().timestampType() == TimestampType.APPEND);
         image.broker(environment.brokerId())
                 .flatMap(BrokerEntry::apiAddress)
                 .ifPresent(address -> opened.setLeaderAddress(address.toString()));

@@ -2,6 +2,7 @@
 package io.taffrail.broker.fetch;
 
 import io.taffrail.broker.stream.EntryHeaders;
+import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
@@ -32,16 +33,22 @@ record EntryRun(int bytes, int abortedBytes, long records, long nextOffset, Stop
         NOT_ACCEPTED
     }
 
-    static EntryRun measure(ByteBuffer entries, ReadPlan plan, Set<Compression> accepted) {
-        return measure(entries, false, plan, accepted);
+    static EntryRun measure(
+            ByteBuffer entries, AbortedRanges aborted, ReadPlan plan, Set<Compression> accepted) {
+        return measure(entries, false, aborted, plan, accepted);
     }
 
-    static EntryRun measure(EntryHeaders headers, ReadPlan plan, Set<Compression> accepted) {
-        return measure(headers.bytes(), true, plan, accepted);
+    static EntryRun measure(
+            EntryHeaders headers, AbortedRanges aborted, ReadPlan plan, Set<Compression> accepted) {
+        return measure(headers.bytes(), true, aborted, plan, accepted);
     }
 
     private static EntryRun measure(
-            ByteBuffer buffer, boolean headersOnly, ReadPlan plan, Set<Compression> accepted) {
+            ByteBuffer buffer,
+            boolean headersOnly,
+            AbortedRanges aborted,
+            ReadPlan plan,
+            Set<Compression> accepted) {
         int at = 0;
         int bytes = 0;
         int abortedBytes = 0;
@@ -53,13 +60,13 @@ record EntryRun(int bytes, int abortedBytes, long records, long nextOffset, Stop
                 && plan.creditRecords() > records) {
             stop =
                     headersOnly || isWhole(buffer, at)
-                            ? whyNot(buffer, at, plan, accepted)
+                            ? whyNot(buffer, at, aborted, plan, accepted)
                             : Stop.DAMAGED;
             if (stop != Stop.DONE) {
                 break;
             }
             nextOffset = RecordBatchLayout.endOffset(buffer, at);
-            if (plan.hides(buffer, at)) {
+            if (aborted.contains(buffer, at)) {
                 abortedBytes += RecordBatchLayout.entryBytes(buffer, at);
             } else {
                 records += RecordBatchLayout.recordCount(buffer, at);
@@ -71,10 +78,10 @@ record EntryRun(int bytes, int abortedBytes, long records, long nextOffset, Stop
     }
 
     /** Copies the entries of this run that are not aborted. */
-    ByteBuffer withoutAborted(ByteBuffer entries, ReadPlan plan) {
+    ByteBuffer withoutAborted(ByteBuffer entries, AbortedRanges aborted) {
         ByteBuffer kept = ByteBuffer.allocate(bytes);
         for (int at = 0; kept.hasRemaining(); at += RecordBatchLayout.entryBytes(entries, at)) {
-            if (!plan.hides(entries, at)) {
+            if (!aborted.contains(entries, at)) {
                 kept.put(entries.slice(at, RecordBatchLayout.entryBytes(entries, at)));
             }
         }
@@ -82,11 +89,15 @@ record EntryRun(int bytes, int abortedBytes, long records, long nextOffset, Stop
     }
 
     private static Stop whyNot(
-            ByteBuffer entries, int at, ReadPlan plan, Set<Compression> accepted) {
+            ByteBuffer entries,
+            int at,
+            AbortedRanges aborted,
+            ReadPlan plan,
+            Set<Compression> accepted) {
         if (RecordBatchLayout.baseOffset(entries, at) >= plan.endOffset()) {
             return Stop.AT_END;
         }
-        if (plan.hides(entries, at)) {
+        if (aborted.contains(entries, at)) {
             return Stop.DONE;
         }
         int bytes = RecordBatchLayout.entryBytes(entries, at);

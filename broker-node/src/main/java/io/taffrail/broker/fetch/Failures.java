@@ -3,9 +3,9 @@ package io.taffrail.broker.fetch;
 
 import com.google.rpc.Status;
 import io.taffrail.broker.replication.FailedLog;
-import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 
 /** Errors of reads, with their messages. */
@@ -15,37 +15,20 @@ final class Failures {
 
     private Failures() {}
 
-    static LogFailure outOfRange(ReadableLog log, long offset) {
-        PartitionLeader leader = log.leader();
-        LogFailure failure =
-                LogFailure.of(
-                                LogError.OFFSET_OUT_OF_RANGE,
-                                "%s has no offset %d: its log starts at %d and ends at %d"
-                                        .formatted(
-                                                leader.partition(),
-                                                offset,
-                                                leader.logStartOffset(),
-                                                leader.logEndOffset()))
-                        .with("log_start_offset", leader.logStartOffset());
-        return log.visibility()
-                .map(visible -> failure.with("high_watermark", visible.endOffset()))
-                .orElse(failure);
-    }
-
-    static LogFailure corrupt(PartitionLeader leader, long offset) {
+    static LogFailure corrupt(TopicPartition partition, long offset) {
         return LogFailure.of(
                         LogError.CORRUPT_LOG,
                         "%s cannot be read at offset %d on this broker"
-                                .formatted(leader.partition(), offset))
+                                .formatted(partition, offset))
                 .with("offset", offset);
     }
 
     /** Returns the error for a log file that could not be read. */
-    static LogFailure unreadable(PartitionLeader leader, long offset, IOException cause) {
+    static LogFailure unreadable(TopicPartition partition, long offset, IOException cause) {
         return LogFailure.of(
                         FailedLog.ofReading(cause),
                         "%s cannot be read at offset %d on this broker: %s"
-                                .formatted(leader.partition(), offset, cause.getMessage()))
+                                .formatted(partition, offset, cause.getMessage()))
                 .with("offset", offset);
     }
 
@@ -68,11 +51,11 @@ final class Failures {
                 .with("offset", offset);
     }
 
-    static LogFailure highWatermarkUnknown(PartitionLeader leader) {
+    static LogFailure highWatermarkUnknown(ReadableLog log) {
         return LogFailure.of(
                         LogError.LEADER_UNKNOWN,
                         "the leader of %s does not know its high watermark yet"
-                                .formatted(leader.partition()))
-                .with("leader_epoch", leader.leaderEpoch());
+                                .formatted(log.partition()))
+                .with("leader_epoch", log.leaderEpoch());
     }
 }

@@ -7,17 +7,15 @@ import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.trace.TraceContext;
-import io.taffrail.logstore.RecentEntries;
-import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -34,7 +32,6 @@ final class LeaderFetchSlot implements FetchSlot {
     private final SlotReads reads;
     private final AtomicBoolean woken = new AtomicBoolean();
 
-    private PartitionLeader leader; // null until it is found
     private ReadableLog log; // null until the leader is found
     private Subscription subscription = () -> {};
     private boolean searching; // for the start offset
@@ -91,9 +88,8 @@ final class LeaderFetchSlot implements FetchSlot {
             release();
             owner.onLedElsewhere(this, open, credit.asDemand(), elsewhere);
         } else {
-            leader = ((PartitionLookup.Here) lookup).leader();
-            log = ReadableLog.of(leader, open.getIsolation());
-            subscription = leader.subscribe(this::wake); // before the first read
+            log = ReadableLog.of((PartitionLookup.Here) lookup, open.getIsolation());
+            subscription = log.subscribe(this::wake); // before the first read
             ready();
         }
     }
@@ -143,17 +139,17 @@ final class LeaderFetchSlot implements FetchSlot {
 
     @Override
     public boolean step() {
-        if (ended || leader == null) {
+        if (ended || log == null) {
             return false;
         }
-        Optional<LogFailure> over = leader.ended();
+        Optional<LogFailure> over = log.ended();
         if (over.isPresent()) {
             return fail(over.get());
         }
         if (!started) {
             return start();
         }
-        if (announcedPartitions != leader.partitionCount()) {
+        if (announcedPartitions != log.partitionCount()) {
             announce();
             return true;
         }
@@ -161,8 +157,8 @@ final class LeaderFetchSlot implements FetchSlot {
             end(Failures.OK);
             return false;
         }
-        if (nextOffset < leader.logStartOffset()) {
-            return fail(Failures.outOfRange(log, nextOffset));
+        if (nextOffset < log.logStartOffset()) {
+            return fail(log.missing(nextOffset));
         }
         if (reading) {
             changedMeanwhile = true;
@@ -184,17 +180,13 @@ final class LeaderFetchSlot implements FetchSlot {
         if (searching) {
             return false;
         }
-        if (!terms.start().readsDisk()) {
-            return startAt(Start.find(log, terms.start()));
+        CompletableFuture<Start> found =
+                Start.find(log, terms.start(), parts.pump().readers(log.queues(), false));
+        if (found.isDone()) {
+            return startAt(found.join());
         }
         searching = true;
-        parts.stream()
-                .runOn(
-                        parts.pump().readers(leader.queues()),
-                        () -> {
-                            Start found = Start.find(log, terms.start());
-                            parts.stream().later(() -> searched(found));
-                        });
+        parts.stream().whenDone(found, this::searched, unused -> {});
         return false;
     }
 
@@ -218,17 +210,16 @@ final class LeaderFetchSlot implements FetchSlot {
     }
 
     private void announce() {
-        announcedPartitions = leader.partitionCount();
-        send(state().setOpened(Announcement.of(parts.services(), leader, nextOffset)));
+        announcedPartitions = log.partitionCount();
+        send(state().setOpened(Announcement.of(parts.services(), log, nextOffset)));
     }
 
     // Reading
 
     private boolean read() {
         boolean inMemory = reads.isInMemory();
-        Visibility visible = log.visibleNow();
-        Optional<RecentEntries> recent =
-                inMemory ? reads.recent(log, visible, nextOffset) : Optional.empty();
+        Optional<ReadableLog.Recent> recent =
+                inMemory ? reads.recent(log, nextOffset) : Optional.empty();
         if (recent.isEmpty() && !parts.pump().mayRead(this, inMemory)) {
             return false;
         }
@@ -238,19 +229,17 @@ final class LeaderFetchSlot implements FetchSlot {
         }
         ByteBudget.Charge charge = room.get();
         readBeganNanos = nanoTime();
-        ReadPlan plan = reads.plan(log, visible, nextOffset, charge.bytes());
+        ReadPlan plan = reads.plan(log, nextOffset, charge.bytes());
 
         if (recent.isPresent()) {
             return take(reads.of(plan, recent.get()), charge);
         }
         reading = true;
         changedMeanwhile = false;
+        CompletableFuture<ReadOutcome> read = reads.read(log, plan, inMemory, charge);
         parts.pump()
-                .read(
-                        this,
-                        inMemory,
-                        leader.queues(),
-                        () -> new Finished(reads.read(plan, charge), charge));
+                .deliverWhenDone(
+                        this, inMemory, read.thenApply(outcome -> new Finished(outcome, charge)));
         return false;
     }
 
@@ -325,14 +314,14 @@ final class LeaderFetchSlot implements FetchSlot {
                 content.entries()
                         .map(entries -> StreamResponse.of(message, entries, charge))
                         .orElseGet(() -> StreamResponse.of(message, charge)));
-        leader.traffic().onServed(content.costBytes());
+        log.onServed(content.costBytes());
         parts.services().observer().served(content.costBytes(), content.costRecords());
         environment()
                 .traces()
                 .fetched(
                         TraceContext.NONE,
                         readBeganNanos,
-                        leader.partition(),
+                        log.partition(),
                         fromOffset,
                         content.costRecords(),
                         content.costBytes());
@@ -361,8 +350,8 @@ final class LeaderFetchSlot implements FetchSlot {
     private FetchResponse.Builder state(FetchResponse.Builder message) {
         return message.setSlot(number)
                 .setHighWatermark(log.endOffset())
-                .setLogStartOffset(leader.logStartOffset())
-                .setNext(Places.before(leader, nextOffset));
+                .setLogStartOffset(log.logStartOffset())
+                .setNext(Places.before(log, nextOffset));
     }
 
     // The end

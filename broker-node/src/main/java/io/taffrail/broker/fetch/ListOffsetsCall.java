@@ -101,10 +101,7 @@ final class ListOffsetsCall {
                                 if (where instanceof PartitionLookup.Elsewhere leader) {
                                     elsewhere.add(leader, asked, answer);
                                 } else if (where instanceof PartitionLookup.Here here) {
-                                    answerHere(
-                                            lookup,
-                                            ReadableLog.of(here.leader(), isolation),
-                                            answer);
+                                    answerHere(lookup, ReadableLog.of(here, isolation), answer);
                                 } else {
                                     refuse(
                                             asked,
@@ -123,16 +120,17 @@ final class ListOffsetsCall {
             ReadableLog log,
             CompletableFuture<Supplier<OffsetResult>> answer) {
         if (!lookup.readsDisk()) {
-            answer.complete(() -> lookup.answer(log));
+            answer.complete(() -> lookup.findEnd(log));
             return;
         }
         CompletableFuture<OffsetResult> read =
-                lastRead.thenApplyAsync(
+                lastRead.thenComposeAsync(
                         before ->
                                 isCancelled.getAsBoolean()
-                                        ? OffsetResult.getDefaultInstance()
-                                        : lookup.answer(log),
-                        log.leader().queues().reads(environment.readers()));
+                                        ? CompletableFuture.completedFuture(
+                                                OffsetResult.getDefaultInstance())
+                                        : lookup.findRecord(log, Runnable::run),
+                        log.queues().reads(environment.readers()));
         lastRead = read.whenComplete((result, thrown) -> answer.complete(read::join));
     }
 

@@ -4,33 +4,24 @@ package io.taffrail.broker.fetch;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.broker.fetch.ReadableLog.Encoding;
 import io.taffrail.broker.stream.EntrySource;
 import io.taffrail.broker.stream.ZeroCopy;
-import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
-import io.taffrail.logstore.LogSlice.SliceRevokedException;
+import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Set;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.BooleanSupplier;
 
 /**
- * Reads of the log that produce responses. They run on the caller's thread and may wait for the
- * disk. Thread-safe.
+ * Encodings of what a {@link ReadableLog} has read: as batches or as single records. Every entry on
+ * its way to a reader passes one of them. Thread-safe.
  */
 final class LogReads {
-    private static final Logger LOG = LoggerFactory.getLogger(LogReads.class);
-
-    /**
-     * Maximum number of attempts. A slice is revoked if its reader was too slow or the log was
-     * truncated.
-     */
-    private static final int MAX_ATTEMPTS = 3;
-
     private static final EntrySource HEAP = EntrySource.heap();
 
     private final EntrySource source;
@@ -41,28 +32,59 @@ final class LogReads {
         this.zeroCopy = zeroCopy;
     }
 
+    /** Returns the encoding as single records. */
+    Encoding records() {
+        return new Encoding() {
+            @Override
+            public ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
+                return RecordRun.of(entries, aborted, plan);
+            }
+
+            @Override
+            public ReadOutcome of(LogSlice slice, AbortedRanges aborted, ReadPlan plan)
+                    throws IOException {
+                ByteBuf entries = HEAP.take(slice);
+                try {
+                    return of(entries.nioBuffer(), aborted, plan);
+                } finally {
+                    entries.release();
+                }
+            }
+        };
+    }
+
     /**
-     * Reads entries unchanged. Encodes them again if the client cannot decompress them.
+     * Returns the encoding that leaves entries unchanged, unless the client cannot decompress them.
      *
-     * @param fromFile whether the stream can send them from their file
+     * @param fromFile returns whether the stream can send them from their file
      */
-    ReadOutcome batches(ReadPlan plan, Set<Compression> accepted, boolean fromFile) {
-        return read(
-                plan,
-                slice -> {
-                    Optional<ReadOutcome> lent =
-                            fromFile ? lent(plan, accepted, slice) : Optional.empty();
-                    return lent.isPresent() ? lent.get() : copied(plan, accepted, slice);
-                });
+    Encoding batches(Set<Compression> accepted, BooleanSupplier fromFile) {
+        return new Encoding() {
+            @Override
+            public ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
+                return outcome(plan, aborted, accepted, Unpooled.wrappedBuffer(entries));
+            }
+
+            @Override
+            public ReadOutcome of(LogSlice slice, AbortedRanges aborted, ReadPlan plan)
+                    throws IOException {
+                Optional<ReadOutcome> lent =
+                        fromFile.getAsBoolean()
+                                ? lent(plan, aborted, accepted, slice)
+                                : Optional.empty();
+                return lent.isPresent() ? lent.get() : copied(plan, aborted, accepted, slice);
+            }
+        };
     }
 
     /** Returns entries that stay in their file, or empty if the slice must be copied. */
-    private Optional<ReadOutcome> lent(ReadPlan plan, Set<Compression> accepted, LogSlice slice)
+    private Optional<ReadOutcome> lent(
+            ReadPlan plan, AbortedRanges aborted, Set<Compression> accepted, LogSlice slice)
             throws IOException {
         try {
             Optional<EntryRun> run =
                     zeroCopy.headersOf(slice)
-                            .map(headers -> EntryRun.measure(headers, plan, accepted))
+                            .map(headers -> EntryRun.measure(headers, aborted, plan, accepted))
                             .filter(
                                     found ->
                                             found.bytes() >= ZeroCopy.MIN_BYTES
@@ -79,12 +101,13 @@ final class LogReads {
     }
 
     @SuppressWarnings("ReferenceEquality") // the outcome has this buffer, or a copy of a part
-    private ReadOutcome copied(ReadPlan plan, Set<Compression> accepted, LogSlice slice)
+    private ReadOutcome copied(
+            ReadPlan plan, AbortedRanges aborted, Set<Compression> accepted, LogSlice slice)
             throws IOException {
         ByteBuf entries = source.take(slice);
         boolean handedOver = false;
         try {
-            ReadOutcome outcome = batches(plan, accepted, entries);
+            ReadOutcome outcome = outcome(plan, aborted, accepted, entries);
             handedOver =
                     outcome instanceof ReadOutcome.Content content
                             && content.entries().filter(sent -> sent == entries).isPresent();
@@ -109,13 +132,14 @@ final class LogReads {
      * Returns the outcome for entries that were read. It has the same buffer, or none, or a copy
      * without the aborted entries.
      */
-    static ReadOutcome batches(ReadPlan plan, Set<Compression> accepted, ByteBuf entries) {
+    private static ReadOutcome outcome(
+            ReadPlan plan, AbortedRanges aborted, Set<Compression> accepted, ByteBuf entries) {
         ByteBuffer bytes = entries.nioBuffer();
-        EntryRun run = EntryRun.measure(bytes, plan, accepted);
+        EntryRun run = EntryRun.measure(bytes, aborted, plan, accepted);
         if (run.abortedBytes() > 0) {
             return run.bytes() == 0
                     ? ReadOutcome.passed(run.nextOffset())
-                    : content(run, Unpooled.wrappedBuffer(run.withoutAborted(bytes, plan)));
+                    : content(run, Unpooled.wrappedBuffer(run.withoutAborted(bytes, aborted)));
         }
         if (run.bytes() > 0) {
             return content(run, entries.writerIndex(entries.readerIndex() + run.bytes()));
@@ -124,82 +148,14 @@ final class LogReads {
             case DONE -> new ReadOutcome.Nothing();
             case AT_END -> new ReadOutcome.Gap(plan.endOffset());
             case DAMAGED ->
-                    new ReadOutcome.Failed(Failures.corrupt(plan.leader(), plan.fromOffset()));
+                    new ReadOutcome.Failed(Failures.corrupt(plan.partition(), plan.fromOffset()));
             case TOO_LARGE ->
                     new ReadOutcome.Failed(
                             Failures.tooLarge(
                                     RecordBatchLayout.baseOffset(bytes, 0),
                                     RecordBatchLayout.entryBytes(bytes, 0),
                                     plan.maxMessageBytes()));
-            case NOT_ACCEPTED -> ReencodedRun.of(bytes, plan, accepted);
+            case NOT_ACCEPTED -> ReencodedRun.of(bytes, aborted, plan, accepted);
         };
-    }
-
-    /** Reads single records. */
-    ReadOutcome records(ReadPlan plan) {
-        return read(
-                plan,
-                slice -> {
-                    ByteBuf entries = HEAP.take(slice);
-                    try {
-                        return RecordRun.of(entries.nioBuffer(), plan);
-                    } finally {
-                        entries.release();
-                    }
-                });
-    }
-
-    /** Step that turns a slice into an outcome and closes the slice. */
-    private interface Use {
-        ReadOutcome of(LogSlice slice) throws IOException;
-    }
-
-    private static ReadOutcome read(ReadPlan plan, Use use) {
-        try {
-            for (int attempt = 1; ; attempt++) {
-                try {
-                    return readOnce(plan, use);
-                } catch (SliceRevokedException e) {
-                    if (attempt == MAX_ATTEMPTS) {
-                        throw e;
-                    }
-                }
-            }
-        } catch (IOException e) {
-            if (plan.leader().ended().isPresent()) {
-                return new ReadOutcome.Failed(plan.leader().ended().get());
-            }
-            LOG.warn(
-                    "cannot read {} at offset {}", plan.leader().partition(), plan.fromOffset(), e);
-            return new ReadOutcome.Failed(Failures.unreadable(plan.leader(), plan.fromOffset(), e));
-        }
-    }
-
-    private static ReadOutcome readOnce(ReadPlan plan, Use use) throws IOException {
-
-        LogReadResult result =
-                plan.leader().read(plan.fromOffset(), plan.visible().endOffset(), plan.maxBytes());
-        if (result instanceof LogReadResult.OutOfRange) {
-            return new ReadOutcome.Failed(Failures.outOfRange(plan.log(), plan.fromOffset()));
-        }
-        if (result instanceof LogReadResult.Damaged) {
-            return new ReadOutcome.Failed(Failures.corrupt(plan.leader(), plan.fromOffset()));
-        }
-        LogSlice slice = (LogSlice) result;
-        if (slice.bytes() == 0) {
-            slice.close();
-            return new ReadOutcome.Nothing();
-        }
-        if (isTooLittle(plan, slice)) {
-            slice.close();
-            return new ReadOutcome.TooLittle();
-        }
-        return use.of(slice);
-    }
-
-    private static boolean isTooLittle(ReadPlan plan, LogSlice slice) {
-        return slice.bytes() < plan.minBytes()
-                && slice.nextOffset() < plan.endOffset()
-                && slice.nextOffset() >= plan.visible().endOffset();
     }
 }

@@ -6,16 +6,15 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
-import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.fetch.ReadableLog.Search;
 import io.taffrail.broker.replication.PartitionQuery;
-import io.taffrail.logstore.TimedOffset;
-import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.RefusedException;
-import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /**
  * Checked query of ListOffsets.
@@ -66,86 +65,73 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
         return asked.hasTimestampMs() || asked.hasOffset() || asked.hasHighestTimestamp();
     }
 
-    /** Returns the answer of this broker if it leads the partition. May wait for the disk. */
-    OffsetResult answer(ReadableLog log) {
-        PartitionLeader leader = log.leader();
-        OffsetResult.Builder result =
-                named(asked).setTopicId(leader.partition().topicId().toString());
-        Optional<LogFailure> failure = readsDisk() ? findRecord(log, result) : findEnd(log, result);
-        failure.ifPresent(why -> result.setError(StatusTranslator.toStatus(why)));
+    /** Answers a query that does not {@linkplain #readsDisk read the disk}. */
+    OffsetResult findEnd(ReadableLog log) {
+        if (log.ended().isPresent()) {
+            return failed(log, log.ended().get());
+        }
+        if (asked.hasEndOfEpoch()) {
+            return findEndOfEpoch(log);
+        }
+        Start found =
+                asked.getAnchor() == Anchor.ANCHOR_EARLIEST
+                        ? Start.earliest(log)
+                        : Start.beforeLatest(log, 0);
+        return found instanceof Start.At at
+                ? result(log).setPosition(Places.before(log, at.offset())).build()
+                : failed(log, Failures.highWatermarkUnknown(log));
+    }
+
+    private OffsetResult findEndOfEpoch(ReadableLog log) {
+        Optional<OffsetAndEpoch> end = log.endOfEpoch(asked.getEndOfEpoch());
+        if (end.isEmpty()) {
+            return failed(log, Failures.highWatermarkUnknown(log));
+        }
+        OffsetResult.Builder result = result(log);
+        result.getPositionBuilder()
+                .setOffset(end.get().offset())
+                .setLeaderEpoch(end.get().leaderEpoch());
         return result.build();
     }
 
-    private Optional<LogFailure> findEnd(ReadableLog log, OffsetResult.Builder result) {
-        PartitionLeader leader = log.leader();
-        if (leader.ended().isPresent()) {
-            return leader.ended();
+    /** Answers a query that {@linkplain #readsDisk reads the disk}. */
+    CompletableFuture<OffsetResult> findRecord(ReadableLog log, Executor disk) {
+        if (log.ended().isPresent()) {
+            return CompletableFuture.completedFuture(failed(log, log.ended().get()));
         }
-        if (asked.hasEndOfEpoch()) {
-            return findEndOfEpoch(leader, result);
-        }
-        Start found =
-                Start.find(
-                        log,
-                        asked.getAnchor() == Anchor.ANCHOR_EARLIEST
-                                ? StartPoint.earliest()
-                                : StartPoint.latest());
-        if (found instanceof Start.At at) {
-            result.setPosition(Places.before(leader, at.offset()));
-            return Optional.empty();
-        }
-        return Optional.of(
-                found instanceof Start.Refused refused
-                        ? refused.failure()
-                        : Failures.highWatermarkUnknown(leader));
+        return search(log, disk).thenApply(search -> answer(log, search));
     }
 
-    private Optional<LogFailure> findEndOfEpoch(
-            PartitionLeader leader, OffsetResult.Builder result) {
-        int epoch = asked.getEndOfEpoch();
-        if (leader.mayLackEntriesOf(epoch)) {
-            // an end that is too low would make the client read committed records again (I6)
-            return Optional.of(Failures.highWatermarkUnknown(leader));
-        }
-        OffsetAndEpoch end =
-                leader.endOfEpoch(epoch)
-                        .orElseGet(() -> new OffsetAndEpoch(leader.logStartOffset(), epoch));
-        result.getPositionBuilder().setOffset(end.offset()).setLeaderEpoch(end.leaderEpoch());
-        return Optional.empty();
-    }
-
-    private Optional<LogFailure> findRecord(ReadableLog log, OffsetResult.Builder result) {
-        PartitionLeader leader = log.leader();
-        if (leader.ended().isPresent()) {
-            return leader.ended();
-        }
-        Optional<Visibility> visible = log.visibility();
-        if (visible.isEmpty()) {
-            return Optional.of(Failures.highWatermarkUnknown(leader));
-        }
-        try {
-            Optional<TimedOffset> found = search(leader, visible.get());
-            if (found.isPresent()) {
-                result.setPosition(Places.before(leader, found.get().offset()))
-                        .setTimestampMs(found.get().timestampMs());
-            }
-            return Optional.empty();
-        } catch (IOException e) {
-            return Optional.of(
-                    leader.ended()
-                            .orElseGet(
-                                    () -> Failures.unreadable(leader, leader.logStartOffset(), e)));
-        }
-    }
-
-    private Optional<TimedOffset> search(PartitionLeader leader, Visibility visible)
-            throws IOException {
+    private CompletableFuture<Search> search(ReadableLog log, Executor disk) {
         if (asked.hasHighestTimestamp()) {
-            return leader.offsetOfHighestTime(visible);
+            return log.findHighestTime(disk);
         }
         return asked.hasTimestampMs()
-                ? leader.offsetOfTime(asked.getTimestampMs(), visible)
-                : RecordTime.from(leader, visible, asked.getOffset());
+                ? log.findByTime(asked.getTimestampMs(), disk)
+                : log.findByOffset(asked.getOffset(), disk);
+    }
+
+    private OffsetResult answer(ReadableLog log, Search search) {
+        if (search instanceof Search.Found found) {
+            return result(log)
+                    .setPosition(Places.before(log, found.record().offset()))
+                    .setTimestampMs(found.record().timestampMs())
+                    .build();
+        }
+        if (search instanceof Search.Failed failed) {
+            return failed(log, failed.failure());
+        }
+        return search instanceof Search.None
+                ? result(log).build()
+                : failed(log, Failures.highWatermarkUnknown(log));
+    }
+
+    private OffsetResult failed(ReadableLog log, LogFailure why) {
+        return result(log).setError(StatusTranslator.toStatus(why)).build();
+    }
+
+    private OffsetResult.Builder result(ReadableLog log) {
+        return named(asked).setTopicId(log.partition().topicId().toString());
     }
 
     private static OffsetResult.Builder named(OffsetQuery asked) {

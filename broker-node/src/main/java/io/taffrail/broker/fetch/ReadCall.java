@@ -11,7 +11,6 @@ import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.forward.ForwardOutcome;
-import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ByteBudget;
@@ -25,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,6 +41,12 @@ final class ReadCall {
      */
     private static final Duration TIME_TO_ANSWER = Duration.ofSeconds(30);
 
+    /**
+     * Executor for the disk. The call's tasks already run in the queue of the log. So it reads and
+     * answers in one turn of its connection, which limits the number of responses in memory.
+     */
+    private static final Executor IN_THIS_TURN = Runnable::run;
+
     private final FetchServices services;
     private final ReadBounds bounds;
     private final ServerCallStreamObserver<ReadResponse> observer;
@@ -50,13 +56,15 @@ final class ReadCall {
     private final ReadResponse.Builder response = ReadResponse.newBuilder();
 
     private volatile Executor readers; // through the queue of the log, once it is found
-    private PartitionLeader leader; // null until it is found
     private ReadableLog log; // null until the leader is found
     private Subscription subscription = () -> {};
     private Future<?> waiting; // null if the call does not wait
     private CompletableFuture<ForwardOutcome<ReadResponse>> elsewhere = new CompletableFuture<>();
     private Duration maxWait = Duration.ZERO;
     private boolean mayWait;
+    private boolean looking; // for the start offset or for records
+    private boolean lastLook; // it began after the time to wait was over
+    private boolean changedMeanwhile; // since it began
     private boolean started;
     private long nextOffset;
     private long responseBytes;
@@ -90,7 +98,8 @@ final class ReadCall {
 
     private void onLookup(PartitionLookup lookup) {
         if (lookup instanceof PartitionLookup.Here here) {
-            readers = here.leader().queues().reads(readers);
+            log = ReadableLog.of(here, bounds.asked().getIsolation());
+            readers = log.queues().reads(readers);
         }
         later(() -> found(lookup));
     }
@@ -137,6 +146,10 @@ final class ReadCall {
                 });
     }
 
+    private <T> void whenDone(CompletableFuture<T> work, Consumer<T> then) {
+        var unused = work.whenComplete((result, thrown) -> later(() -> then.accept(work.join())));
+    }
+
     private void found(PartitionLookup found) {
         PartitionLookup lookup = found.withForwarding(bounds.mayForward());
         if (lookup instanceof PartitionLookup.Failed failed) {
@@ -147,10 +160,8 @@ final class ReadCall {
             forward(elsewhereLed);
             return;
         }
-        leader = ((PartitionLookup.Here) lookup).leader();
-        log = ReadableLog.of(leader, bounds.asked().getIsolation());
         if (mayWait) {
-            subscription = leader.subscribe(() -> later(this::look));
+            subscription = log.subscribe(() -> later(this::look));
             waiting =
                     services.environment()
                             .timer()
@@ -200,71 +211,85 @@ final class ReadCall {
 
     /** Answers if there are records or the time to wait is over. */
     private void look() {
-        Optional<LogFailure> ended = leader.ended();
+        if (looking) {
+            changedMeanwhile = true;
+            return;
+        }
+        Optional<LogFailure> ended = log.ended();
         if (ended.isPresent()) {
             fail(ended.get());
             return;
         }
-        if (!started && !start()) {
-            return;
-        }
-        Optional<LogFailure> failure = gather();
-        if (response.getRecordsCount() > 0) {
-            answer();
-        } else if (failure.isPresent()) {
-            fail(failure.get());
-        } else if (!mayWait) {
-            answer();
+        looking = true;
+        lastLook = !mayWait;
+        changedMeanwhile = false;
+        if (started) {
+            gather();
+        } else {
+            whenDone(Start.find(log, bounds.start(), IN_THIS_TURN), this::startAt);
         }
     }
 
-    private boolean start() {
-        Start found = Start.find(log, bounds.start());
-        if (found instanceof Start.Refused refused) {
+    private void startAt(Start found) {
+        if (found instanceof Start.At at) {
+            nextOffset = at.offset();
+            started = true;
+            gather();
+        } else if (found instanceof Start.Refused refused) {
             fail(refused.failure());
-            return false;
+        } else if (lastLook) {
+            fail(Failures.highWatermarkUnknown(log));
+        } else {
+            awaitChange();
         }
-        if (found instanceof Start.NotYet) {
-            if (!mayWait) {
-                fail(Failures.highWatermarkUnknown(leader));
-            }
-            return false;
-        }
-        nextOffset = ((Start.At) found).offset();
-        started = true;
-        return true;
     }
 
-    /**
-     * Reads until the response is full or the log has no more records. Returns the error that
-     * stopped it, if any.
-     */
-    private Optional<LogFailure> gather() {
+    /** Reads until the response is full or the log has no more records. */
+    private void gather() {
         if (charge.isEmpty()) { // a call that holds nothing always gets some bytes
             charge = services.budget().share().reserve(bounds.maxBytes());
         }
-        while (true) {
-            long bytesLeft = charge.orElseThrow().bytes() - responseBytes;
-            int recordsLeft = bounds.maxRecords() - response.getRecordsCount();
-            if (bytesLeft <= 0 || recordsLeft <= 0 || headers >= RecordRun.MAX_OBJECTS) {
-                return Optional.empty();
-            }
-            ReadOutcome outcome = services.reads().records(plan((int) bytesLeft, recordsLeft));
-            if (outcome instanceof ReadOutcome.Failed failed) {
-                return Optional.of(failed.failure());
-            }
-            if (outcome instanceof ReadOutcome.Gap gap) {
-                nextOffset = gap.nextOffset();
-            } else if (!(outcome instanceof ReadOutcome.Content content) || !add(content)) {
-                return Optional.empty();
-            }
+        long bytesLeft = charge.orElseThrow().bytes() - responseBytes;
+        int recordsLeft = bounds.maxRecords() - response.getRecordsCount();
+        if (bytesLeft <= 0 || recordsLeft <= 0 || headers >= RecordRun.MAX_OBJECTS) {
+            gathered();
+            return;
+        }
+        ReadPlan plan = plan((int) bytesLeft, recordsLeft);
+        whenDone(log.read(plan, services.reads().records(), IN_THIS_TURN), this::take);
+    }
+
+    private void take(ReadOutcome outcome) {
+        if (outcome instanceof ReadOutcome.Failed failed && response.getRecordsCount() == 0) {
+            fail(failed.failure());
+        } else if (outcome instanceof ReadOutcome.Gap gap) {
+            nextOffset = gap.nextOffset();
+            gather();
+        } else if (outcome instanceof ReadOutcome.Content content && add(content)) {
+            gather();
+        } else {
+            gathered();
+        }
+    }
+
+    private void gathered() {
+        if (response.getRecordsCount() > 0 || lastLook) {
+            answer();
+        } else {
+            awaitChange();
+        }
+    }
+
+    private void awaitChange() {
+        looking = false;
+        if (changedMeanwhile) {
+            look();
         }
     }
 
     private ReadPlan plan(int bytesLeft, int recordsLeft) {
         return new ReadPlan(
-                log,
-                log.visibleNow(),
+                log.partition(),
                 nextOffset,
                 Long.MAX_VALUE,
                 0,
@@ -293,13 +318,13 @@ final class ReadCall {
     }
 
     private void answer() {
-        response.setNext(Places.before(leader, nextOffset))
+        response.setNext(Places.before(log, nextOffset))
                 .setHighWatermark(log.endOffset())
-                .setLogStartOffset(leader.logStartOffset())
-                .setTopicId(leader.partition().topicId().toString());
+                .setLogStartOffset(log.logStartOffset())
+                .setTopicId(log.partition().topicId().toString());
         charge.ifPresent(held -> held.resize((int) responseBytes));
         release();
-        leader.traffic().onServed(responseBytes);
+        log.onServed(responseBytes);
         services.observer().served(responseBytes, response.getRecordsCount());
         if (response.getRecordsCount() > 0) {
             services.environment()
@@ -307,7 +332,7 @@ final class ReadCall {
                     .fetched(
                             trace,
                             beganNanos,
-                            leader.partition(),
+                            log.partition(),
                             response.getRecords(0).getOffset(),
                             response.getRecordsCount(),
                             responseBytes);

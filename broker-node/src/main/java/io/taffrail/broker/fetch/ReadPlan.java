@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
-import io.taffrail.broker.replication.PartitionLeader;
-import io.taffrail.logstore.transaction.Visibility;
-import java.nio.ByteBuffer;
+import io.taffrail.model.TopicPartition;
 
 /**
  * Options of one read of the log.
  *
- * @param visible what the reader may see, as it was before the read
  * @param fromOffset offset where the read begins
  * @param endOffset exclusive end: later records are not sent
  * @param minBytes minimum size. If fewer bytes are committed, the read returns {@link
@@ -19,8 +16,7 @@ import java.nio.ByteBuffer;
  * @param creditRecords the same in records
  */
 record ReadPlan(
-        ReadableLog log,
-        Visibility visible,
+        TopicPartition partition,
         long fromOffset,
         long endOffset,
         int minBytes,
@@ -30,15 +26,6 @@ record ReadPlan(
         long creditRecords) {
     /** Space for all fields of a response other than batches and records. */
     private static final int MESSAGE_OVERHEAD_BYTES = 128;
-
-    PartitionLeader leader() {
-        return log.leader();
-    }
-
-    /** Returns whether the reader must not get an entry. Needs only its header. */
-    boolean hides(ByteBuffer entries, int at) {
-        return visible.aborted().contains(entries, at);
-    }
 
     /** Returns the maximum size of a single batch or record. */
     int maxContentBytes() {

@@ -4,6 +4,7 @@ package io.taffrail.broker.fetch;
 import io.taffrail.api.ConsumedRecordTranslator;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.MalformedRecordsException;
 import io.taffrail.model.batch.Markers;
@@ -20,6 +21,7 @@ final class RecordRun {
     /** Maximum number of records and headers in a response. Two bytes can become such an object. */
     static final long MAX_OBJECTS = Runtime.getRuntime().maxMemory() / (4 << 10);
 
+    private final AbortedRanges aborted;
     private final ReadPlan plan;
     private final FetchResponse.Builder message = FetchResponse.newBuilder();
     private long objects;
@@ -30,13 +32,14 @@ final class RecordRun {
     private long passedFrom = -1; // start of the markers and aborted batches at the end
     private Optional<LogFailure> failure = Optional.empty();
 
-    private RecordRun(ReadPlan plan) {
+    private RecordRun(AbortedRanges aborted, ReadPlan plan) {
+        this.aborted = aborted;
         this.plan = plan;
         this.nextOffset = plan.fromOffset();
     }
 
-    static ReadOutcome of(ByteBuffer entries, ReadPlan plan) {
-        RecordRun run = new RecordRun(plan);
+    static ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
+        RecordRun run = new RecordRun(aborted, plan);
         run.gather(entries);
         return run.outcome();
     }
@@ -45,23 +48,23 @@ final class RecordRun {
         int at = 0;
         while (!full && at < entries.limit()) {
             if (EntryRun.isWhole(entries, at)
-                    && (plan.hides(entries, at) || Markers.isMarker(entries, at))) {
+                    && (aborted.contains(entries, at) || Markers.isMarker(entries, at))) {
                 pass(entries, at);
                 at += RecordBatchLayout.entryBytes(entries, at);
                 continue;
             }
             Optional<StoredBatch> batch =
                     EntryRun.isWhole(entries, at)
-                            ? StoredBatch.open(entries, at, plan.leader().partition())
+                            ? StoredBatch.open(entries, at, plan.partition())
                             : Optional.empty();
             if (batch.isEmpty()) {
-                fail(Failures.corrupt(plan.leader(), nextOffset));
+                fail(Failures.corrupt(plan.partition(), nextOffset));
                 return;
             }
             try {
                 add(batch.get());
             } catch (MalformedRecordsException e) {
-                fail(Failures.corrupt(plan.leader(), nextOffset));
+                fail(Failures.corrupt(plan.partition(), nextOffset));
                 return;
             }
             at += batch.get().entryBytes();

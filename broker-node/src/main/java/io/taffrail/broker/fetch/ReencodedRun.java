@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.RecordBatch;
+import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
@@ -17,6 +18,7 @@ import java.util.Set;
  * stay the same except the checksums, which cover the stored bytes and are left out.
  */
 final class ReencodedRun {
+    private final AbortedRanges aborted;
     private final ReadPlan plan;
     private final Set<Compression> accepted;
     private final FetchResponse.Builder message = FetchResponse.newBuilder();
@@ -24,7 +26,8 @@ final class ReencodedRun {
     private long costRecords;
     private long nextOffset;
 
-    private ReencodedRun(ReadPlan plan, Set<Compression> accepted) {
+    private ReencodedRun(AbortedRanges aborted, ReadPlan plan, Set<Compression> accepted) {
+        this.aborted = aborted;
         this.plan = plan;
         this.accepted = accepted;
         this.nextOffset = plan.fromOffset();
@@ -34,18 +37,19 @@ final class ReencodedRun {
      * Encodes entries again from the first one on. Stops at a limit, or before an entry that can be
      * sent unchanged.
      */
-    static ReadOutcome of(ByteBuffer entries, ReadPlan plan, Set<Compression> accepted) {
-        return new ReencodedRun(plan, accepted).gather(entries);
+    static ReadOutcome of(
+            ByteBuffer entries, AbortedRanges aborted, ReadPlan plan, Set<Compression> accepted) {
+        return new ReencodedRun(aborted, plan, accepted).gather(entries);
     }
 
     private ReadOutcome gather(ByteBuffer entries) {
         int at = 0;
         while (at < entries.limit() && wantsMore(entries, at)) {
-            Optional<StoredBatch> batch = StoredBatch.open(entries, at, plan.leader().partition());
+            Optional<StoredBatch> batch = StoredBatch.open(entries, at, plan.partition());
             if (batch.isEmpty()) {
                 return costBytes > 0
                         ? content()
-                        : new ReadOutcome.Failed(Failures.corrupt(plan.leader(), nextOffset));
+                        : new ReadOutcome.Failed(Failures.corrupt(plan.partition(), nextOffset));
             }
             RecordBatch encoded = encode(batch.get());
             long bytes =
@@ -73,7 +77,7 @@ final class ReencodedRun {
                 && EntryRun.isWhole(entries, at)
                 && RecordBatchLayout.baseOffset(entries, at) < plan.endOffset()
                 && !goesAsItIs(entries, at)
-                && !plan.hides(entries, at);
+                && !aborted.contains(entries, at);
     }
 
     private boolean goesAsItIs(ByteBuffer entries, int at) {

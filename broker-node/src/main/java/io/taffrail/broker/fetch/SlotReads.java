@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
-import io.netty.buffer.Unpooled;
 import io.taffrail.broker.stream.ByteBudget;
-import io.taffrail.logstore.RecentEntries;
-import io.taffrail.logstore.transaction.Visibility;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Planner of a slot's next read. Decides whether there are records to read, whether they are in
- * memory, how many bytes to read, and whether to wait for more. All methods except {@link #read}
- * belong to the stream's thread.
+ * memory, how many bytes to read, and whether to wait for more. Belongs to the stream's thread.
  */
 final class SlotReads {
     private final FetchParts parts;
     private final FetchTerms terms;
     private final Credit credit;
+    private final ReadableLog.Encoding encoding;
 
     private boolean atTail;
     private long atTailNanos;
@@ -28,6 +27,11 @@ final class SlotReads {
         this.parts = parts;
         this.terms = terms;
         this.credit = credit;
+        LogReads reads = parts.services().reads();
+        this.encoding =
+                terms.decoded()
+                        ? reads.records()
+                        : reads.batches(terms.accepted(), parts.stream()::sendsFiles);
     }
 
     /**
@@ -35,12 +39,12 @@ final class SlotReads {
      * of the log.
      */
     boolean hasVisible(ReadableLog log, long nextOffset) {
-        Optional<Visibility> visible = log.visibility();
-        if (visible.isPresent() && nextOffset >= visible.get().endOffset()) {
+        OptionalLong end = log.visibleEnd();
+        if (end.isPresent() && nextOffset >= end.getAsLong()) {
             atTail = true;
             atTailNanos = nanoTime();
         }
-        return visible.isPresent() && nextOffset < visible.get().endOffset();
+        return end.isPresent() && nextOffset < end.getAsLong();
     }
 
     /**
@@ -62,11 +66,10 @@ final class SlotReads {
         return (int) Math.min(responseBytes, credit.bytes());
     }
 
-    ReadPlan plan(ReadableLog log, Visibility visible, long nextOffset, int maxBytes) {
+    ReadPlan plan(ReadableLog log, long nextOffset, int maxBytes) {
         int minBytes = heldEnough ? 0 : Math.min(terms.minBytes(), maxBytes);
         return new ReadPlan(
-                log,
-                visible,
+                log.partition(),
                 nextOffset,
                 terms.endOffset(),
                 minBytes,
@@ -79,36 +82,25 @@ final class SlotReads {
     /**
      * Returns entries that can be had without another thread, if they are enough for the client.
      */
-    Optional<RecentEntries> recent(ReadableLog log, Visibility visible, long nextOffset) {
-        return log.leader()
-                .readRecent(
-                        nextOffset,
-                        visible.endOffset(),
-                        Math.min(wantedBytes(), ByteBudget.FLOOR_BYTES))
+    Optional<ReadableLog.Recent> recent(ReadableLog log, long nextOffset) {
+        return log.readRecent(nextOffset, Math.min(wantedBytes(), ByteBudget.FLOOR_BYTES))
                 .filter(recent -> recent.entries().remaining() >= terms.minBytes());
     }
 
-    ReadOutcome of(ReadPlan plan, RecentEntries recent) {
-        return LogReads.batches(plan, terms.accepted(), Unpooled.wrappedBuffer(recent.entries()));
+    ReadOutcome of(ReadPlan plan, ReadableLog.Recent recent) {
+        return encoding.of(recent.entries(), recent.aborted(), plan);
     }
 
-    /** Reads from the log, on any thread. Releases the charge if the read throws an exception. */
-    ReadOutcome read(ReadPlan plan, ByteBudget.Charge charge) {
-        boolean complete = false;
-        try {
-            ReadOutcome outcome =
-                    terms.decoded()
-                            ? parts.services().reads().records(plan)
-                            : parts.services()
-                                    .reads()
-                                    .batches(plan, terms.accepted(), parts.stream().sendsFiles());
-            complete = true;
-            return outcome;
-        } finally {
-            if (!complete) {
-                charge.release();
-            }
-        }
+    /** Starts a read on another thread. Releases the charge if the read throws an exception. */
+    CompletableFuture<ReadOutcome> read(
+            ReadableLog log, ReadPlan plan, boolean inMemory, ByteBudget.Charge charge) {
+        return log.read(plan, encoding, parts.pump().readers(log.queues(), inMemory))
+                .whenComplete(
+                        (outcome, thrown) -> {
+                            if (thrown != null) {
+                                charge.release();
+                            }
+                        });
     }
 
     /**

@@ -34,11 +34,6 @@ sealed interface StartPoint {
         return new BeforeLatest(0);
     }
 
-    /** Returns whether finding the offset may wait for the disk. */
-    default boolean readsDisk() {
-        return this instanceof AtTime;
-    }
-
     /** Returns the newest leader epoch that the client has seen. */
     default OptionalInt knownEpoch() {
         return this instanceof AtOffset at ? at.leaderEpoch() : OptionalInt.empty();

@@ -10,10 +10,12 @@ import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.StreamLifetime;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Engine of one streaming call that this broker serves. Runs everything that happens to the call on
@@ -142,16 +144,20 @@ public final class ServerStream<Q, R> {
                 });
     }
 
-    /** Runs a task that may block on {@code worker}. An exception ends the stream. */
-    public void runOn(Executor worker, Runnable task) {
-        worker.execute(
-                () -> {
-                    try {
-                        task.run();
-                    } catch (Throwable e) {
-                        later(() -> fail(e));
-                    }
-                });
+    /**
+     * Passes the result of work on another thread to {@code then}, on the stream's thread. If the
+     * stream has ended by then, passes it to {@code otherwise}. An exception ends the stream.
+     */
+    public <T> void whenDone(CompletableFuture<T> work, Consumer<T> then, Consumer<T> otherwise) {
+        var unused =
+                work.whenComplete(
+                        (result, thrown) -> {
+                            if (thrown == null) {
+                                laterOr(() -> then.accept(result), () -> otherwise.accept(result));
+                            } else {
+                                later(() -> fail(thrown));
+                            }
+                        });
     }
 
     /** Runs a task like {@link #later}, after a delay. */

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -205,7 +206,7 @@ public final class SlotPump {
     // Reads that may wait for the disk
 
     /**
-     * Returns whether the slot may call {@link #read} now. If not, it gets a turn when it may.
+     * Returns whether the slot may start a read now. If not, it gets a turn when it may.
      *
      * @param tail whether the read only copies entries that were just appended
      */
@@ -218,23 +219,26 @@ public final class SlotPump {
      * read of the page cache can wait, for a write to the same file.
      */
     public void read(Slot slot, boolean tail, LogQueues log, Supplier<ReadResult> read) {
-        ReadTurns.Turn turn = (tail ? tailReads : otherReads).take(slot);
-        stream.runOn(
-                tail ? log.tailReads(stream.memory()) : readers(log),
-                () -> {
-                    ReadResult result = read.get();
-                    stream.laterOr(
-                            () -> {
-                                turn.returned();
-                                finished.add(new Finished(slot, turn, result));
-                            },
-                            result::discard);
-                });
+        deliverWhenDone(slot, tail, CompletableFuture.supplyAsync(read, readers(log, tail)));
     }
 
-    /** Returns the executor for reads of this stream anywhere in a log. */
-    public Executor readers(LogQueues log) {
-        return log.reads(stream.memory().inTurns(readers));
+    /**
+     * Takes a turn for a read that has just started, and delivers its result as {@link #read} does.
+     */
+    public void deliverWhenDone(Slot slot, boolean tail, CompletableFuture<ReadResult> read) {
+        ReadTurns.Turn turn = (tail ? tailReads : otherReads).take(slot);
+        stream.whenDone(
+                read,
+                result -> {
+                    turn.returned();
+                    finished.add(new Finished(slot, turn, result));
+                },
+                ReadResult::discard);
+    }
+
+    /** Returns the executor for reads of this stream, at the tail of a log or anywhere in it. */
+    public Executor readers(LogQueues log, boolean tail) {
+        return tail ? log.tailReads(stream.memory()) : log.reads(stream.memory().inTurns(readers));
     }
 
     // Memory

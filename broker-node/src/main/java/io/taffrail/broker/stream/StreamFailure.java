@@ -8,6 +8,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.CodecUnavailableException;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 
 /**
@@ -44,6 +45,9 @@ public final class StreamFailure {
     }
 
     private static Status of(Throwable thrown, String what, Status outOfMemory, Logger log) {
+        if (thrown instanceof CompletionException && thrown.getCause() != null) {
+            return of(thrown.getCause(), what, outOfMemory, log);
+        }
         if (cause(thrown, OutOfMemoryError.class).isPresent()) {
             log.warn(
                     "{} ended because this process has no memory left for it: {}. Lower"

@@ -91,6 +91,37 @@ class ReadTest {
     }
 
     @Test
+    void findsARecordThatIsCommittedDuringAnEmptyRead() {
+        leader.afterEachRead(
+                () -> {
+                    leader.afterEachRead(() -> {});
+                    Batches.appendEach(leader, "x");
+                });
+        var answer =
+                LogServiceGrpc.newFutureStub(fixture.channel())
+                        .read(request().setMaxWaitMs(30_000).build());
+        assertThat(answer)
+                .succeedsWithin(10, TimeUnit.SECONDS)
+                .extracting(ReadResponse::getRecordsCount)
+                .isEqualTo(1);
+    }
+
+    @Test
+    void stopsWaitingAlthoughThePartitionChangesDuringEachRead() {
+        leader.afterEachRead(() -> leader.setPartitionCount(2));
+        ReadResponse response = fixture.blocking().read(request().setMaxWaitMs(50).build());
+        assertThat(response.getRecordsList()).isEmpty();
+    }
+
+    @Test
+    void failsIfAReadFindsNoMemory() {
+        leader.failNextRead(new OutOfMemoryError("planted"));
+        Throwable thrown = catchThrowable(() -> fixture.blocking().read(request().build()));
+        assertThat(StatusTranslator.fromException(thrown).map(LogFailure::error))
+                .contains(LogError.OVERLOADED);
+    }
+
+    @Test
     void answersBeforeTheDeadlineOfTheCall() {
         ReadResponse response =
                 LogServiceGrpc.newBlockingStub(fixture.channel())

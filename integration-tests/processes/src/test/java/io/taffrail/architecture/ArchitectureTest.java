@@ -18,9 +18,11 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;
+import io.taffrail.model.LogError;
 import java.util.stream.Stream;
 
 /**
@@ -106,6 +108,32 @@ class ArchitectureTest {
                     .should()
                     .notDependOnEachOther()
                     .because("only broker.node decides which services a server has");
+
+    @ArchTest
+    static final ArchRule READERS_KNOW_A_LOG_ONLY_AS_READABLE_LOG =
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(
+                            "io.taffrail.broker.fetch..", "io.taffrail.broker.consume..")
+                    .and()
+                    .doNotHaveFullyQualifiedName("io.taffrail.broker.fetch.LeaderLog")
+                    .should()
+                    .dependOnClassesThat()
+                    .areAssignableTo(PartitionLeader.class)
+                    .because("they must not depend on where the entries come from");
+
+    @ArchTest
+    static final ArchRule ONLY_THE_LEADER_REFUSES_THE_POSITION_OF_A_READER =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.taffrail.broker.fetch..")
+                    .and()
+                    .doNotHaveFullyQualifiedName("io.taffrail.broker.fetch.LeaderLog")
+                    .should()
+                    .accessField(LogError.class, LogError.OFFSET_OUT_OF_RANGE.name())
+                    .orShould()
+                    .accessField(LogError.class, LogError.LOG_TRUNCATED.name())
+                    .because("a group moves its position after these errors (G9)");
 
     @ArchTest
     static final ArchRule THE_COMMAND_LINE_STARTS_NODES_AND_SEES_NO_MORE_OF_THEM =

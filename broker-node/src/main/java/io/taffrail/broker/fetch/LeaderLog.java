@@ -1,0 +1,330 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.fetch;
+
+import io.taffrail.broker.Subscription;
+import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.logstore.LogConfig;
+import io.taffrail.logstore.LogReadResult;
+import io.taffrail.logstore.LogSlice;
+import io.taffrail.logstore.LogSlice.SliceRevokedException;
+import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.transaction.Visibility;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.OffsetAndEpoch;
+import io.taffrail.model.TopicPartition;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Log of a partition that this broker leads, as its readers see it. Thread-safe. */
+final class LeaderLog implements ReadableLog {
+    private static final Logger LOG = LoggerFactory.getLogger(LeaderLog.class);
+
+    /**
+     * Maximum number of attempts. A slice is revoked if its reader was too slow or the log was
+     * truncated.
+     */
+    private static final int MAX_ATTEMPTS = 3;
+
+    private final PartitionLeader leader;
+    private final boolean committedOnly;
+
+    /**
+     * Creates the view of one reader.
+     *
+     * @param committedOnly whether records of open and aborted transactions are hidden
+     */
+    LeaderLog(PartitionLookup.Here here, boolean committedOnly) {
+        this.leader = here.leader();
+        this.committedOnly = committedOnly;
+    }
+
+    @Override
+    public TopicPartition partition() {
+        return leader.partition();
+    }
+
+    @Override
+    public int leaderEpoch() {
+        return leader.leaderEpoch();
+    }
+
+    @Override
+    public LogConfig config() {
+        return leader.config();
+    }
+
+    @Override
+    public int partitionCount() {
+        return leader.partitionCount();
+    }
+
+    @Override
+    public Optional<LogFailure> ended() {
+        return leader.ended();
+    }
+
+    @Override
+    public Subscription subscribe(Runnable listener) {
+        return leader.subscribe(listener);
+    }
+
+    @Override
+    public LogQueues queues() {
+        return leader.queues();
+    }
+
+    @Override
+    public void onServed(long bytes) {
+        leader.traffic().onServed(bytes);
+    }
+
+    // Offsets and epochs
+
+    @Override
+    public long logStartOffset() {
+        return leader.logStartOffset();
+    }
+
+    @Override
+    public OptionalLong visibleEnd() {
+        Optional<Visibility> visible = visibility();
+        return visible.isPresent()
+                ? OptionalLong.of(visible.get().endOffset())
+                : OptionalLong.empty();
+    }
+
+    /** Returns what is visible now, or empty while the high watermark is not known (P13). */
+    private Optional<Visibility> visibility() {
+        if (committedOnly) {
+            return leader.visibility();
+        }
+        OptionalLong highWatermark = leader.highWatermark();
+        return highWatermark.isPresent()
+                ? Optional.of(Visibility.allBelow(highWatermark.getAsLong()))
+                : Optional.empty();
+    }
+
+    /** Returns what is visible now. That is nothing while the high watermark is not known. */
+    private Visibility visibleNow() {
+        return visibility().orElseGet(() -> Visibility.allBelow(logStartOffset()));
+    }
+
+    @Override
+    public OptionalInt epochOf(long offset) {
+        return leader.epochOf(offset);
+    }
+
+    @Override
+    public Optional<OffsetAndEpoch> endOfEpoch(int epoch) {
+        if (leader.mayLackEntriesOf(epoch)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                leader.endOfEpoch(epoch)
+                        .orElseGet(() -> new OffsetAndEpoch(logStartOffset(), epoch)));
+    }
+
+    @Override
+    public Start startAt(StartPoint.AtOffset at) {
+        if (at.offset() < logStartOffset()) {
+            return new Start.Refused(missing(at.offset()));
+        }
+        Optional<LogFailure> truncated = truncatedBelow(at);
+        if (truncated.isPresent()) {
+            return leader.mayLackEntriesOf(at.leaderEpoch().getAsInt())
+                    ? new Start.NotYet()
+                    : new Start.Refused(truncated.get());
+        }
+        return at.offset() > leader.logEndOffset()
+                ? new Start.Refused(missing(at.offset()))
+                : new Start.At(at.offset());
+    }
+
+    /** Returns an error if the log was truncated below the client's offset (KIP-320). */
+    private Optional<LogFailure> truncatedBelow(StartPoint.AtOffset at) {
+        if (at.leaderEpoch().isEmpty()) {
+            return Optional.empty();
+        }
+        int epoch = at.leaderEpoch().getAsInt();
+        Optional<OffsetAndEpoch> end = leader.endOfEpoch(epoch);
+        // Without an epoch that old, the log begins after the client's epoch, and the client may
+        // still be able to continue from here.
+        long endOffset = end.map(OffsetAndEpoch::offset).orElse(leader.logStartOffset());
+        if (at.offset() <= endOffset) {
+            return Optional.empty();
+        }
+        LogFailure failure =
+                LogFailure.of(
+                                LogError.LOG_TRUNCATED,
+                                ("the log of %s was truncated: leader epoch %d ends at offset %d,"
+                                                + " but the client has read up to offset %d")
+                                        .formatted(
+                                                leader.partition(), epoch, endOffset, at.offset()))
+                        .with("diverging_offset", endOffset);
+        return Optional.of(
+                end.isPresent()
+                        ? failure.with("diverging_epoch", end.get().leaderEpoch())
+                        : failure);
+    }
+
+    @Override
+    public LogFailure missing(long offset) {
+        LogFailure failure =
+                LogFailure.of(
+                                LogError.OFFSET_OUT_OF_RANGE,
+                                "%s has no offset %d: its log starts at %d and ends at %d"
+                                        .formatted(
+                                                leader.partition(),
+                                                offset,
+                                                leader.logStartOffset(),
+                                                leader.logEndOffset()))
+                        .with("log_start_offset", leader.logStartOffset());
+        return visibility()
+                .map(visible -> failure.with("high_watermark", visible.endOffset()))
+                .orElse(failure);
+    }
+
+    // Reads
+
+    @Override
+    public Optional<Recent> readRecent(long fromOffset, int maxBytes) {
+        Visibility visible = visibleNow();
+        return leader.readRecent(fromOffset, visible.endOffset(), maxBytes)
+                .map(recent -> new Recent(recent.entries(), visible.aborted()));
+    }
+
+    @Override
+    public CompletableFuture<ReadOutcome> read(ReadPlan plan, Encoding encoding, Executor disk) {
+        Visibility visible = visibleNow();
+        return CompletableFuture.supplyAsync(() -> readDisk(plan, visible, encoding), disk);
+    }
+
+    private ReadOutcome readDisk(ReadPlan plan, Visibility visible, Encoding encoding) {
+        try {
+            for (int attempt = 1; ; attempt++) {
+                try {
+                    return readOnce(plan, visible, encoding);
+                } catch (SliceRevokedException e) {
+                    if (attempt == MAX_ATTEMPTS) {
+                        throw e;
+                    }
+                }
+            }
+        } catch (IOException e) {
+            if (ended().isPresent()) {
+                return new ReadOutcome.Failed(ended().get());
+            }
+            LOG.warn("cannot read {} at offset {}", partition(), plan.fromOffset(), e);
+            return new ReadOutcome.Failed(Failures.unreadable(partition(), plan.fromOffset(), e));
+        }
+    }
+
+    private ReadOutcome readOnce(ReadPlan plan, Visibility visible, Encoding encoding)
+            throws IOException {
+        LogReadResult result = leader.read(plan.fromOffset(), visible.endOffset(), plan.maxBytes());
+        if (result instanceof LogReadResult.OutOfRange) {
+            return new ReadOutcome.Failed(missing(plan.fromOffset()));
+        }
+        if (result instanceof LogReadResult.Damaged) {
+            return new ReadOutcome.Failed(Failures.corrupt(partition(), plan.fromOffset()));
+        }
+        LogSlice slice = (LogSlice) result;
+        if (slice.bytes() == 0) {
+            slice.close();
+            return new ReadOutcome.Nothing();
+        }
+        if (isTooLittle(plan, visible, slice)) {
+            slice.close();
+            return new ReadOutcome.TooLittle();
+        }
+        return encoding.of(slice, visible.aborted(), plan);
+    }
+
+    private static boolean isTooLittle(ReadPlan plan, Visibility visible, LogSlice slice) {
+        return slice.bytes() < plan.minBytes()
+                && slice.nextOffset() < plan.endOffset()
+                && slice.nextOffset() >= visible.endOffset();
+    }
+
+    // Look-ups
+
+    @Override
+    public CompletableFuture<Search> findByTime(long timestampMs, Executor disk) {
+        return find(visible -> leader.offsetOfTime(timestampMs, visible), disk);
+    }
+
+    @Override
+    public CompletableFuture<Search> findHighestTime(Executor disk) {
+        return find(leader::offsetOfHighestTime, disk);
+    }
+
+    @Override
+    public CompletableFuture<Search> findByOffset(long offset, Executor disk) {
+        return find(visible -> recordFrom(offset, visible), disk);
+    }
+
+    /** Search for a record that may wait for the disk. */
+    private interface Query {
+        Optional<TimedOffset> in(Visibility visible) throws IOException;
+    }
+
+    private CompletableFuture<Search> find(Query query, Executor disk) {
+        return CompletableFuture.supplyAsync(() -> search(query), disk);
+    }
+
+    private Search search(Query query) {
+        Optional<Visibility> visible = visibility();
+        if (visible.isEmpty()) {
+            return new Search.NotYet();
+        }
+        try {
+            Optional<TimedOffset> found = query.in(visible.get());
+            return found.isPresent()
+                    ? new Search.Found(found.get())
+                    : new Search.None(visible.get().endOffset());
+        } catch (IOException e) {
+            return new Search.Failed(
+                    ended().orElseGet(() -> Failures.unreadable(partition(), logStartOffset(), e)));
+        }
+    }
+
+    /**
+     * Returns the first visible record at {@code offset} or a later one. Reads the disk.
+     *
+     * @throws IOException if the log cannot be read, or is damaged
+     */
+    private Optional<TimedOffset> recordFrom(long offset, Visibility visible) throws IOException {
+        long from = Math.max(offset, leader.logStartOffset());
+        while (from < visible.endOffset()) {
+            LogReadResult result = leader.read(from, visible.endOffset(), 1); // one batch
+            if (!(result instanceof LogSlice slice)) {
+                throw new IOException("the log is damaged or was truncated there");
+            }
+            try (slice) {
+                if (slice.bytes() == 0) {
+                    return Optional.empty(); // the rest was compacted away
+                }
+                ByteBuffer entry = slice.copy();
+                Optional<TimedOffset> found =
+                        visible.aborted().contains(entry, 0)
+                                ? Optional.empty()
+                                : RecordTime.from(this, entry, from);
+                if (found.isPresent()) {
+                    return found;
+                }
+                from = slice.nextOffset();
+            }
+        }
+        return Optional.empty();
+    }
+}
