@@ -136,6 +136,10 @@ class ArchitectureTest {
                     .because("a group moves its position after these errors (G9)");
 
     @ArchTest
+    static final ArchRule NO_CYCLES_INSIDE_THE_BROKER =
+            slices().matching("io.taffrail.broker.(**)").should().beFreeOfCycles();
+
+    @ArchTest
     static final ArchRule THE_COMMAND_LINE_STARTS_NODES_AND_SEES_NO_MORE_OF_THEM =
             noClasses()
                     .that()
