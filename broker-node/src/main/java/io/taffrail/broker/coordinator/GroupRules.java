@@ -15,7 +15,7 @@ import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.group.Member;
-import io.taffrail.model.LogError;
+import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
@@ -24,6 +24,7 @@ import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.group.GroupIds;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -180,22 +181,12 @@ public final class GroupRules {
      * a commit.
      */
     static void checkLeaseLevel(MetadataImage image) throws RefusedException {
-        if (image.featureLevel() >= FeatureLevel.GROUP_LEASES) {
-            return;
+        Optional<LogFailure> refusal =
+                LowFeatureLevel.refusal(
+                        image, FeatureLevel.GROUP_LEASES, "leases and allow_rewind");
+        if (refusal.isPresent()) {
+            throw new RefusedException(refusal.get());
         }
-        if (image.version().equals(MetadataImage.EMPTY.version())) {
-            throw new RefusedException(
-                    LogFailure.of(
-                            LogError.LEADER_UNKNOWN,
-                            "this broker is starting, and has no metadata yet"));
-        }
-        throw new RefusedException(
-                LogFailure.of(
-                                LogError.FEATURE_LEVEL_TOO_LOW,
-                                ("leases and allow_rewind need feature level %d, but the cluster has %d:"
-                                                + " upgrade all nodes, and run 'taffrail cluster finalize'")
-                                        .formatted(FeatureLevel.GROUP_LEASES, image.featureLevel()))
-                        .with("required", FeatureLevel.GROUP_LEASES));
     }
 
     /** Checks the positions of a transaction. */

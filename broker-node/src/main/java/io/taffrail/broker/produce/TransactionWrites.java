@@ -10,12 +10,12 @@ import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionShare;
+import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.broker.stream.AllOf;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Acks;
 import io.taffrail.model.ConfirmedShare;
-import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
@@ -71,22 +71,7 @@ public final class TransactionWrites {
 
     /** Returns why the cluster allows no transactions yet. */
     public static Optional<LogFailure> refusalOfLevel(MetadataImage image) {
-        if (image.version().equals(MetadataImage.EMPTY.version())) {
-            return Optional.of(
-                    LogFailure.of(
-                            LogError.LEADER_UNKNOWN,
-                            "this broker is starting, and has no metadata yet"));
-        }
-        return image.featureLevel() >= FeatureLevel.TRANSACTIONS
-                ? Optional.empty()
-                : Optional.of(
-                        LogFailure.of(
-                                        LogError.FEATURE_LEVEL_TOO_LOW,
-                                        "transactions need feature level %d, but the cluster has %d: upgrade all nodes, and run 'taffrail cluster finalize'"
-                                                .formatted(
-                                                        FeatureLevel.TRANSACTIONS,
-                                                        image.featureLevel()))
-                                .with("required", FeatureLevel.TRANSACTIONS));
+        return LowFeatureLevel.refusal(image, FeatureLevel.TRANSACTIONS, "transactions");
     }
 
     /** Refuses a name to which no client may write. */
