@@ -7,6 +7,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.ForwardedCalls;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ActiveController;

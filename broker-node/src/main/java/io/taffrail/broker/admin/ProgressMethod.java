@@ -10,6 +10,7 @@ import io.taffrail.api.internal.v1.FollowerProgress;
 import io.taffrail.api.internal.v1.PartitionProgress;
 import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.ProgressTarget;
+import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.PartitionLeader;

@@ -8,7 +8,7 @@ import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.AttendResponse;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
-import io.taffrail.broker.admin.MethodDefinitions;
+import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.Partitions;
 import io.taffrail.broker.stream.ServerStream;

@@ -6,7 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
-import io.taffrail.broker.admin.MethodDefinitions;
+import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.group.CoordinatorRules;
 import io.taffrail.broker.group.GroupLimits;

@@ -9,7 +9,7 @@ import io.taffrail.api.internal.v1.ShareServiceGrpc;
 import io.taffrail.api.v1.ListTransactionsResponse;
 import io.taffrail.api.v1.OpenTransaction;
 import io.taffrail.api.v1.Writer;
-import io.taffrail.broker.admin.MethodDefinitions;
+import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.PartitionLeader;

@@ -13,7 +13,7 @@ import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.OpenWriterResponse;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
-import io.taffrail.broker.admin.MethodDefinitions;
+import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.coordinator.GroupRules;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.WriterAccess;

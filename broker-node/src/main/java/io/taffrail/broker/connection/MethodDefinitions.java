@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.admin;
+package io.taffrail.broker.connection;
 
 import static io.taffrail.model.Invariants.check;
 
@@ -12,8 +12,6 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.taffrail.broker.connection.InternalErrors;
-import io.taffrail.broker.connection.StreamLifetime;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
@@ -26,7 +24,7 @@ public final class MethodDefinitions {
     private MethodDefinitions() {}
 
     /** Handler of a call that is answered with a stream. */
-    interface StreamingHandler<Q, R> {
+    public interface StreamingHandler<Q, R> {
         /** Starts the stream. Must set the observer's handlers before it returns. */
         void start(Q request, ServerCallStreamObserver<R> observer, StreamLifetime lifetime);
     }
@@ -92,7 +90,7 @@ public final class MethodDefinitions {
      * Returns a method that answers with a stream. The handler must end the stream with the
      * lifetime of its connection.
      */
-    static <Q, R> ServerMethodDefinition<?, ?> serverStreaming(
+    public static <Q, R> ServerMethodDefinition<?, ?> serverStreaming(
             MethodDescriptor<Q, R> method, StreamingHandler<Q, R> handler) {
         ServerCallHandler<Q, R> calls =
                 (call, headers) -> {
