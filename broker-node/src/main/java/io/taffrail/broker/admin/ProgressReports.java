@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
-import com.google.common.util.concurrent.MoreExecutors;
 import io.taffrail.api.TopicIdTranslator;
 import io.taffrail.api.internal.v1.DescribeProgressRequest;
 import io.taffrail.api.internal.v1.DescribeProgressResponse;
@@ -12,6 +9,7 @@ import io.taffrail.api.internal.v1.PartitionProgress;
 import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.ProgressTarget;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
@@ -149,20 +147,7 @@ public final class ProgressReports {
                         .withDeadlineAfter(AT_MOST.toMillis(), TimeUnit.MILLISECONDS)
                         .describeProgress(request);
         CompletableFuture<DescribeProgressResponse> answer = new CompletableFuture<>();
-        Futures.addCallback(
-                call,
-                new FutureCallback<DescribeProgressResponse>() {
-                    @Override
-                    public void onSuccess(DescribeProgressResponse response) {
-                        answer.complete(response);
-                    }
-
-                    @Override
-                    public void onFailure(Throwable failure) {
-                        answer.completeExceptionally(failure);
-                    }
-                },
-                MoreExecutors.directExecutor());
+        GrpcFutures.whenDone(call, answer::complete, answer::completeExceptionally);
         return answer;
     }
 }

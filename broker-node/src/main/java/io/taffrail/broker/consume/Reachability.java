@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.consume;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.MethodDescriptor;
@@ -14,6 +12,7 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.broker.group.GroupTimeouts;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
@@ -163,25 +162,19 @@ public final class Reachability {
                         PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
         Context.ROOT.run( // the call must outlive the stream that caused it
                 () ->
-                        Futures.addCallback(
+                        GrpcFutures.whenDone(
                                 ClientCalls.futureUnaryCall(
                                         channel.newCall(method, options), request),
-                                new Answer<>(answered),
-                                Runnable::run));
+                                response -> answered.accept(Optional.of(response)),
+                                thrown -> {
+                                    if (isRefusal(thrown)) {
+                                        answered.accept(Optional.empty());
+                                    }
+                                }));
     }
 
-    private record Answer<R>(Consumer<Optional<R>> answered) implements FutureCallback<R> {
-        @Override
-        public void onSuccess(R response) {
-            answered.accept(Optional.of(response));
-        }
-
-        @Override
-        public void onFailure(Throwable thrown) {
-            Status.Code code = Status.fromThrowable(thrown).getCode();
-            if (code != Status.Code.UNAVAILABLE && code != Status.Code.DEADLINE_EXCEEDED) {
-                answered.accept(Optional.empty());
-            }
-        }
+    private static boolean isRefusal(Throwable thrown) {
+        Status.Code code = Status.fromThrowable(thrown).getCode();
+        return code != Status.Code.UNAVAILABLE && code != Status.Code.DEADLINE_EXCEEDED;
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.forward;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
@@ -32,6 +30,7 @@ import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.Routing;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.peer.PeerChannels.Use;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
@@ -180,22 +179,13 @@ public final class Forwarding {
     public <Q, R> CompletableFuture<Optional<R>> askBroker(
             MethodDescriptor<Q, R> method, Q request, Duration atMost, HostPort address) {
         CompletableFuture<Optional<R>> answer = new CompletableFuture<>();
-        Futures.addCallback(
+        GrpcFutures.whenDone(
                 ClientCalls.futureUnaryCall(
                         ForwardedCalls.marking(peers.channel(address, PeerChannels.Use.CONTROL))
                                 .newCall(method, within(atMost)),
                         request),
-                new FutureCallback<R>() {
-                    @Override
-                    public void onSuccess(R response) {
-                        answer.complete(Optional.of(response));
-                    }
-
-                    @Override
-                    public void onFailure(Throwable failure) {
-                        answer.complete(Optional.empty());
-                    }
-                },
+                response -> answer.complete(Optional.of(response)),
+                failure -> answer.complete(Optional.empty()),
                 executor);
         return answer;
     }
@@ -257,21 +247,12 @@ public final class Forwarding {
     private static <T> CompletableFuture<ForwardOutcome<T>> outcome(
             ListenableFuture<T> answer, Elsewhere leader) {
         CompletableFuture<ForwardOutcome<T>> outcome = new CompletableFuture<>();
-        Futures.addCallback(
+        GrpcFutures.whenDone(
                 answer,
-                new FutureCallback<T>() {
-                    @Override
-                    public void onSuccess(T response) {
-                        outcome.complete(new ForwardOutcome.Answered<>(response));
-                    }
-
-                    @Override
-                    public void onFailure(Throwable thrown) {
+                response -> outcome.complete(new ForwardOutcome.Answered<>(response)),
+                thrown ->
                         outcome.complete(
-                                new ForwardOutcome.Failed<>(LeaderAnswers.ended(thrown, leader)));
-                    }
-                },
-                Runnable::run);
+                                new ForwardOutcome.Failed<>(LeaderAnswers.ended(thrown, leader))));
         var unused =
                 outcome.whenComplete(
                         (done, thrown) -> {

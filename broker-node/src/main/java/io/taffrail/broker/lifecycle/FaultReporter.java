@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.lifecycle;
 
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import io.grpc.Context;
 import io.grpc.Status;
 import io.taffrail.api.ReplicaTranslator;
 import io.taffrail.api.TopicIdTranslator;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.ReportReplicaRequest;
-import io.taffrail.api.internal.v1.ReportReplicaResponse;
 import io.taffrail.broker.metadata.ControllerChannels;
+import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.replication.ReplicaFaults;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
@@ -227,22 +225,12 @@ public final class FaultReporter implements ReplicaFaults {
 
     private void sendInRootContext(Report report) {
         int controller = channels.next();
-        Futures.addCallback(
+        GrpcFutures.whenDone(
                 ControllerServiceGrpc.newFutureStub(channels.channel(controller))
                         .withDeadlineAfter(TIMEOUT_S, TimeUnit.SECONDS)
                         .reportReplica(request(report)),
-                new FutureCallback<ReportReplicaResponse>() {
-                    @Override
-                    public void onSuccess(ReportReplicaResponse response) {
-                        ended(report);
-                    }
-
-                    @Override
-                    public void onFailure(Throwable failure) {
-                        again(report, controller, Status.fromThrowable(failure));
-                    }
-                },
-                Runnable::run);
+                response -> ended(report),
+                failure -> again(report, controller, Status.fromThrowable(failure)));
     }
 
     private void again(Report report, int controller, Status status) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.lifecycle;
 
-import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.Context;
@@ -16,6 +15,7 @@ import io.taffrail.api.internal.v1.ProposalResult;
 import io.taffrail.broker.metadata.ControllerChannels;
 import io.taffrail.broker.partition.IsrProposal;
 import io.taffrail.broker.partition.ProposalAnswer;
+import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.replication.IsrProposals;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -86,29 +86,23 @@ public final class ProposalSender implements IsrProposals {
 
     private void sendInRootContext(List<Asked> batch) {
         int controller = channels.next();
-        Futures.addCallback(
+        GrpcFutures.whenDone(
                 Futures.submitAsync(() -> ask(controller, batch), Runnable::run),
-                new FutureCallback<AlterPartitionResponse>() {
-                    @Override
-                    public void onSuccess(AlterPartitionResponse response) {
-                        try {
-                            answer(batch, response);
-                        } finally {
-                            done();
-                        }
-                    }
-
-                    @Override
-                    public void onFailure(Throwable failure) {
-                        try {
-                            failed(controller, failure);
-                            batch.forEach(asked -> tell(asked, new ProposalAnswer.Unknown()));
-                        } finally {
-                            done();
-                        }
+                response -> {
+                    try {
+                        answer(batch, response);
+                    } finally {
+                        done();
                     }
                 },
-                Runnable::run);
+                failure -> {
+                    try {
+                        failed(controller, failure);
+                        batch.forEach(asked -> tell(asked, new ProposalAnswer.Unknown()));
+                    } finally {
+                        done();
+                    }
+                });
     }
 
     /**

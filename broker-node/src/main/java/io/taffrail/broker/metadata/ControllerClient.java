@@ -2,8 +2,6 @@
 package io.taffrail.broker.metadata;
 
 import com.google.common.base.Throwables;
-import com.google.common.util.concurrent.FutureCallback;
-import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
@@ -26,6 +24,7 @@ import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.PlanReassignmentResponse;
+import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -159,25 +158,19 @@ public final class ControllerClient implements ActiveController {
             long deadline,
             CompletableFuture<R> answer) {
         int controller = channels.next();
-        Futures.addCallback(
+        GrpcFutures.whenDone(
                 call.apply(channels.channel(controller)),
-                new FutureCallback<R>() {
-                    @Override
-                    public void onSuccess(R response) {
-                        channels.isActive(controller);
-                        answer.complete(response);
-                    }
-
-                    @Override
-                    public void onFailure(Throwable failure) {
-                        if (mayAskAnother(controller, failure, deadline)) {
-                            attemptLater(call, deadline, answer);
-                        } else {
-                            answer.completeExceptionally(told(failure));
-                        }
-                    }
+                response -> {
+                    channels.isActive(controller);
+                    answer.complete(response);
                 },
-                Runnable::run);
+                failure -> {
+                    if (mayAskAnother(controller, failure, deadline)) {
+                        attemptLater(call, deadline, answer);
+                    } else {
+                        answer.completeExceptionally(told(failure));
+                    }
+                });
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // the result goes to answer
