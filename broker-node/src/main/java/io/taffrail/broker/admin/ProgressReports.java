@@ -8,6 +8,7 @@ import io.taffrail.api.internal.v1.DescribeProgressResponse;
 import io.taffrail.api.internal.v1.PartitionProgress;
 import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.ProgressTarget;
+import io.taffrail.broker.forward.ItemsByLeader;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.peer.PeerChannels;
@@ -16,14 +17,11 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -82,26 +80,17 @@ public final class ProgressReports {
 
     /** Requests the progress of these partitions. Never fails. */
     CompletableFuture<Reports> of(Collection<PartitionEntry> partitions) {
-        SortedMap<Integer, List<ProgressTarget>> byLeader = new TreeMap<>();
+        ItemsByLeader<ProgressTarget> targets = new ItemsByLeader<>(PARTITIONS_AT_ONCE);
         for (PartitionEntry partition : partitions) {
             if (partition.leader().isPresent()) {
-                byLeader.computeIfAbsent(partition.leader().getAsInt(), leader -> new ArrayList<>())
-                        .add(target(partition));
+                targets.add(partition.leader().getAsInt(), target(partition));
             }
         }
-        List<CompletableFuture<List<PartitionProgress>>> answers = new ArrayList<>();
-        byLeader.forEach(
-                (leader, targets) -> {
-                    for (int i = 0; i < targets.size(); i += PARTITIONS_AT_ONCE) {
-                        int end = Math.min(i + PARTITIONS_AT_ONCE, targets.size());
-                        answers.add(ask(leader, targets.subList(i, end)));
-                    }
-                });
-        return CompletableFuture.allOf(answers.toArray(new CompletableFuture<?>[0]))
+        return targets.askAtOnce(this::askLeader)
                 .thenApply(
                         all -> {
                             Reports reports = new Reports();
-                            answers.forEach(answer -> answer.join().forEach(reports::add));
+                            all.forEach(reports::add);
                             return reports;
                         });
     }
@@ -113,7 +102,7 @@ public final class ProgressReports {
                 .build();
     }
 
-    private CompletableFuture<List<PartitionProgress>> ask(
+    private CompletableFuture<List<PartitionProgress>> askLeader(
             int leader, List<ProgressTarget> targets) {
         DescribeProgressRequest request =
                 DescribeProgressRequest.newBuilder().addAllPartitions(targets).build();

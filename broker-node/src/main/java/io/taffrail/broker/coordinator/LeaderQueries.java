@@ -8,6 +8,7 @@ import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.broker.forward.ItemsByLeader;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.model.LogError;
@@ -15,11 +16,9 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -27,6 +26,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /**
  * Questions to the leaders of partitions, through ListOffsets. Each leader gets its own request, so
@@ -77,6 +77,8 @@ final class LeaderQueries {
         }
     }
 
+    private record Answer(Question question, OffsetResult result) {}
+
     LeaderQueries(
             ClusterView cluster,
             Function<ListOffsetsRequest, CompletableFuture<ListOffsetsResponse>> listOffsets,
@@ -94,7 +96,7 @@ final class LeaderQueries {
     CompletableFuture<Map<Question, OffsetResult>> ask(List<Question> questions) {
         MetadataImage image = cluster.image();
         Map<Question, OffsetResult> results = new ConcurrentHashMap<>();
-        Map<Integer, List<Question>> byLeader = new TreeMap<>();
+        ItemsByLeader<Question> byLeader = new ItemsByLeader<>(MAX_QUERIES);
         for (Question question : new LinkedHashSet<>(questions)) {
             TopicId topicId = question.partition().topicId();
             if (image.topic(topicId).isEmpty()) {
@@ -106,13 +108,17 @@ final class LeaderQueries {
                     image.partition(topicId, question.partition().partition())
                             .map(entry -> entry.leader().orElse(NO_LEADER))
                             .orElse(NO_LEADER);
-            byLeader.computeIfAbsent(leader, none -> new ArrayList<>()).add(question);
+            byLeader.add(leader, question);
         }
-        return CompletableFuture.allOf(
-                        byLeader.values().stream()
-                                .map(led -> askLeader(image, led, results))
-                                .toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> results);
+        return byLeader.askInTurn(
+                        (leader, led) ->
+                                send(image, led).thenApply(response -> answers(led, response)),
+                        LeaderQueries::unanswered)
+                .thenApply(
+                        all -> {
+                            all.forEach(answer -> results.put(answer.question(), answer.result()));
+                            return results;
+                        });
     }
 
     private static OffsetResult failed(LogError error, String message) {
@@ -121,31 +127,16 @@ final class LeaderQueries {
                 .build();
     }
 
-    /** Sends one request after the other, until the leader fails to answer. */
-    private CompletableFuture<Void> askLeader(
-            MetadataImage image, List<Question> questions, Map<Question, OffsetResult> results) {
-        CompletableFuture<Void> asked = CompletableFuture.completedFuture(null);
-        for (int from = 0; from < questions.size(); from += MAX_QUERIES) {
-            List<Question> part =
-                    questions.subList(from, Math.min(questions.size(), from + MAX_QUERIES));
-            asked =
-                    asked.thenCompose(before -> send(image, part))
-                            .thenAccept(
-                                    response -> {
-                                        for (int i = 0; i < part.size(); i++) {
-                                            results.put(part.get(i), response.getResults(i));
-                                        }
-                                    });
-        }
-        return asked.exceptionally(
-                thrown -> {
-                    OffsetResult silent =
-                            failed(
-                                    LogError.LEADER_UNKNOWN,
-                                    "the leader did not answer: " + thrown.getCause().getMessage());
-                    questions.forEach(question -> results.putIfAbsent(question, silent));
-                    return null;
-                });
+    private static List<Answer> answers(List<Question> questions, ListOffsetsResponse response) {
+        return IntStream.range(0, questions.size())
+                .mapToObj(i -> new Answer(questions.get(i), response.getResults(i)))
+                .toList();
+    }
+
+    private static Answer unanswered(Question question, Throwable why) {
+        return new Answer(
+                question,
+                failed(LogError.LEADER_UNKNOWN, "the leader did not answer: " + why.getMessage()));
     }
 
     private CompletableFuture<ListOffsetsResponse> send(

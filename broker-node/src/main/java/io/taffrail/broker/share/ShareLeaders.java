@@ -2,7 +2,6 @@
 package io.taffrail.broker.share;
 
 import com.google.common.base.Throwables;
-import com.google.common.collect.Lists;
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AskLeaderRequest;
@@ -10,7 +9,7 @@ import io.taffrail.api.internal.v1.AskLeaderResponse;
 import io.taffrail.api.internal.v1.ShareResult;
 import io.taffrail.api.internal.v1.ShareServiceGrpc;
 import io.taffrail.api.internal.v1.ShareTask;
-import io.taffrail.broker.forward.ForwardOutcome;
+import io.taffrail.broker.forward.ForwardedItems;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.group.WriterShare;
 import io.taffrail.broker.metadata.ClusterView;
@@ -30,12 +29,9 @@ import io.taffrail.model.TopicId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,47 +103,19 @@ public final class ShareLeaders {
     }
 
     private void send(List<Remote> all) {
-        Map<Integer, List<Remote>> byBroker =
-                all.stream()
-                        .collect(
-                                Collectors.groupingBy(
-                                        each -> each.leader.leaderId(),
-                                        TreeMap::new,
-                                        Collectors.toList()));
-        byBroker.values().forEach(led -> Lists.partition(led, MAX_TASKS).forEach(this::sendToOne));
-    }
-
-    private void sendToOne(List<Remote> led) {
-        AskLeaderRequest request =
-                AskLeaderRequest.newBuilder()
-                        .addAllTasks(Lists.transform(led, Remote::task))
-                        .build();
-        var unused =
-                forwarding
-                        .ask(
+        ForwardedItems<ShareTask, ShareResult> tasks =
+                new ForwardedItems<>(MAX_TASKS, "the leader returned no result for this task");
+        for (Remote each : all) {
+            tasks.add(each.leader, each.task, ShareLeaders::failed, each.result::complete);
+        }
+        tasks.send(
+                (leader, led) ->
+                        forwarding.ask(
                                 ShareServiceGrpc.getAskLeaderMethod(),
-                                request,
+                                AskLeaderRequest.newBuilder().addAllTasks(led).build(),
                                 ANSWER,
-                                led.get(0).leader)
-                        .thenAccept(
-                                outcome -> {
-                                    for (int i = 0; i < led.size(); i++) {
-                                        led.get(i)
-                                                .result
-                                                .complete(
-                                                        outcome
-                                                                        instanceof
-                                                                        ForwardOutcome.Answered<
-                                                                                        AskLeaderResponse>
-                                                                                answered
-                                                                ? answered.answer().getResults(i)
-                                                                : failed(
-                                                                        ((ForwardOutcome.Failed<
-                                                                                                AskLeaderResponse>)
-                                                                                        outcome)
-                                                                                .why()));
-                                    }
-                                });
+                                leader),
+                AskLeaderResponse::getResultsList);
     }
 
     /** Runs the tasks that another broker has sent. */
