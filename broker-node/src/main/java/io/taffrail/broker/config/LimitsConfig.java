@@ -3,6 +3,7 @@ package io.taffrail.broker.config;
 
 import io.taffrail.broker.fetch.FetchLimits;
 import io.taffrail.broker.group.GroupLimits;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.server.ApiLimits;
 
@@ -14,10 +15,13 @@ import io.taffrail.broker.server.ApiLimits;
  * @param fetch limits for consumers
  * @param groups limits for consumer groups
  * @param maxProducers maximum number of idempotent producers that all logs remember
+ * @param memory limits that follow from the node's memory. The other components override its
+ *     defaults
  */
 public record LimitsConfig(
         ApiLimits api,
         ProduceLimits produce,
         FetchLimits fetch,
         GroupLimits groups,
-        int maxProducers) {}
+        int maxProducers,
+        MemoryPlan memory) {}

@@ -2,6 +2,7 @@
 package io.taffrail.broker.config;
 
 import io.taffrail.broker.admin.NodeSetting;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.security.SecurityConfig;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -71,7 +72,7 @@ public record NodeConfig(
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
-        return new NodeConfigAssembly(values).assemble();
+        return new NodeConfigAssembly(values, MemoryPlan.ofThisProcess()).assemble();
     }
 
     /** Returns whether this node has a role. */

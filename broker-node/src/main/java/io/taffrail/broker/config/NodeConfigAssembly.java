@@ -3,6 +3,7 @@ package io.taffrail.broker.config;
 
 import io.taffrail.broker.fetch.FetchLimits;
 import io.taffrail.broker.group.GroupLimits;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.server.ApiLimits;
 import io.taffrail.logstore.producer.ProducerLimit;
@@ -17,7 +18,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** Builder of the configuration records. All values must be valid and free of conflicts. */
-record NodeConfigAssembly(ConfigValues values) {
+record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
     NodeConfig assemble() {
         return new NodeConfig(
                 values.get(ConfigTable.NODE_ID),
@@ -33,7 +34,7 @@ record NodeConfigAssembly(ConfigValues values) {
                         values.get(ConfigTable.REPLICA_LAG),
                         values.get(ConfigTable.CATCH_UP_RATE),
                         replicaLimits()),
-                new LimitsConfig(api(), produce(), fetch(), groups(), maxProducers()),
+                new LimitsConfig(api(), produce(), fetch(), groups(), maxProducers(), memory),
                 values.get(ConfigTable.LOG_FORMAT),
                 new TracesConfig(
                         values.get(ConfigTable.TRACES_ENDPOINT),
@@ -43,9 +44,7 @@ record NodeConfigAssembly(ConfigValues values) {
     }
 
     private GroupLimits groups() {
-        return values.get(ConfigTable.GROUPS_MEMORY)
-                .map(GroupLimits::new)
-                .orElseGet(() -> GroupLimits.forHeap(Runtime.getRuntime().maxMemory()));
+        return new GroupLimits(values.get(ConfigTable.GROUPS_MEMORY).orElse(memory.groupBytes()));
     }
 
     /** Returns the roles of a node with {@code roles=auto}. */
@@ -93,7 +92,7 @@ record NodeConfigAssembly(ConfigValues values) {
     }
 
     private ReplicaLimits replicaLimits() {
-        ReplicaLimits auto = ReplicaLimits.ofHeap(Runtime.getRuntime().maxMemory());
+        ReplicaLimits auto = ReplicaLimits.fitting(memory.replicaBytes(), memory.metadataBytes());
         return new ReplicaLimits(
                 values.get(ConfigTable.MAX_BROKER_REPLICAS).orElse(auto.broker()),
                 values.get(ConfigTable.MAX_CLUSTER_REPLICAS).orElse(auto.cluster()));
@@ -128,7 +127,8 @@ record NodeConfigAssembly(ConfigValues values) {
     }
 
     private int maxProducers() {
-        return values.get(ConfigTable.MAX_PRODUCERS).orElseGet(ProducerLimit::auto);
+        return values.get(ConfigTable.MAX_PRODUCERS)
+                .orElse(ProducerLimit.fitting(memory.producerBytes()));
     }
 
     private FetchLimits fetch() {

@@ -4,6 +4,7 @@ package io.taffrail.broker.connection;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.netty.util.internal.PlatformDependent;
+import io.taffrail.broker.memory.MemoryPlan;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
 import java.net.SocketAddress;
@@ -32,8 +33,7 @@ public final class ClientMemory {
     public static final Context.Key<Supplier<Holding>> OF_CALL =
             Context.keyWithDefault("client-memory", () -> holding(Attributes.EMPTY));
 
-    private final long directBytes = PlatformDependent.maxDirectMemory();
-    private final long memoryBytes = Math.min(Runtime.getRuntime().maxMemory(), directBytes);
+    private final MemoryPlan plan;
     private final BufferPoolMXBean direct =
             ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
                     .filter(pool -> pool.getName().equals("direct"))
@@ -43,13 +43,19 @@ public final class ClientMemory {
     private final AtomicLong evictions = new AtomicLong();
     private final Set<Share> shares = ConcurrentHashMap.newKeySet();
 
+    public ClientMemory(MemoryPlan plan) {
+        this.plan = plan;
+    }
+
     /**
-     * Returns the limit. It is above the half that fetch responses may take. It falls when direct
-     * memory runs out all the same, because a few bytes can keep a large receive buffer alive.
+     * Returns the limit. It falls when direct memory runs out all the same, because a few bytes can
+     * keep a large receive buffer alive.
      */
     private long limitBytes() {
         long usedBytes = Math.max(direct.getMemoryUsed(), PlatformDependent.usedDirectMemory());
-        return usedBytes > directBytes / 4 * 3 ? memoryBytes / 16 : memoryBytes / 8 * 5;
+        return usedBytes > plan.scarceDirectBytes()
+                ? plan.reducedConnectionBytes()
+                : plan.connectionBytes();
     }
 
     /**
@@ -118,7 +124,7 @@ public final class ClientMemory {
         }
 
         private boolean isScarce() {
-            return totalBytes.get() > memoryBytes / 8;
+            return totalBytes.get() > plan.scarceConnectionBytes();
         }
 
         void add(long change) {

@@ -14,11 +14,6 @@ public record GroupLimits(long maxBytes) {
     /** Key of {@link #maxBytes} in the configuration. */
     public static final String SETTING = "groups.max.bytes";
 
-    /** Returns the default for a heap of this size. */
-    public static GroupLimits forHeap(long heapBytes) {
-        return new GroupLimits(heapBytes / 8);
-    }
-
     /** Returns the share of groups and their positions. */
     public long storedBytes() {
         return maxBytes / 2;

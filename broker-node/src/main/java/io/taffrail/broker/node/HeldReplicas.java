@@ -108,7 +108,8 @@ record HeldReplicas(
                                 new ProposalSender(
                                         setting.brokerId(), brokerEpoch, links.controllers()),
                                 fetchers,
-                                flushes),
+                                flushes,
+                                config.limits().memory()),
                         new ReplicaLogs(
                                 setting.environment().files(),
                                 setting.clock(),
@@ -116,7 +117,8 @@ record HeldReplicas(
                                 reserve,
                                 producers,
                                 Optional.of(journal),
-                                setting.directory()),
+                                setting.directory(),
+                                config.limits().memory()),
                         config.topics().defaults());
         RetentionClock retentionClock = new RetentionClock(setting.clock());
         return new HeldReplicas(
@@ -127,7 +129,8 @@ record HeldReplicas(
                 throttle,
                 fetchers,
                 replicas,
-                new PartitionFinder(setting.brokerId(), links.cluster(), replicas),
+                new PartitionFinder(
+                        setting.brokerId(), links.cluster(), replicas, config.limits().memory()),
                 upkeep(setting, replicas, retentionClock),
                 retentionClock);
     }

@@ -169,7 +169,13 @@ public final class Node implements AutoCloseable {
         }
         String host = config.listen().advertised(config.listen().api().port()).host();
         NodeSecurity secured =
-                new NodeSecurity(config.security().get(), host, this::image, clock, registry);
+                new NodeSecurity(
+                        config.security().get(),
+                        host,
+                        this::image,
+                        clock,
+                        registry,
+                        config.limits().memory());
         started.add(secured);
         secured.start(threads.executors().timer(), threads.executors().notes());
         return Optional.of(secured);
@@ -234,6 +240,7 @@ public final class Node implements AutoCloseable {
         return ApiServer.start(
                 listen,
                 config.limits().api().withMaxConnections(connections),
+                config.limits().memory(),
                 services,
                 metrics,
                 broker.map(Broker::allocator).orElse(PooledByteBufAllocator.DEFAULT),

@@ -79,7 +79,15 @@ final class LeaderReplica implements PartitionLeader {
                 new LeaderFollowers(
                         log, epoch, progress, queues, environment.blocking(), logStarts::review);
         contradictions = new ContradictionWatch(environment, log, epoch, progress);
-        appends = new PendingAppends(log, epoch, progress, clock, queues.writes(), followers::tell);
+        appends =
+                new PendingAppends(
+                        log,
+                        epoch,
+                        progress,
+                        clock,
+                        environment.memory().maxDecompressedBytes(),
+                        queues.writes(),
+                        followers::tell);
         shares = new ReplicaShares(log, appends, this::wake);
         appends.onDurable(log.durableEndOffset());
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.MissingTopic;
 import io.taffrail.model.HostPort;
@@ -24,22 +25,19 @@ public final class PartitionFinder implements Partitions {
     private static final Duration WAIT_FOR_LEADER = Duration.ofSeconds(2);
     private static final Duration WAIT_FOR_CONTROLLER = Duration.ofSeconds(1);
 
-    /**
-     * Limit for lookups that wait, which outlast their slots and calls. One call has up to 10,000.
-     */
-    private static final long MAX_WAITING =
-            Math.max(10_000, Runtime.getRuntime().maxMemory() / (8 << 10));
-
     private final AtomicInteger waiting = new AtomicInteger();
     private final int brokerId;
     private final ClusterView cluster;
     private final Replicas replicas;
+    private final long maxWaiting;
     private volatile LogFailure closed;
 
-    public PartitionFinder(int brokerId, ClusterView cluster, Replicas replicas) {
+    public PartitionFinder(
+            int brokerId, ClusterView cluster, Replicas replicas, MemoryPlan memory) {
         this.brokerId = brokerId;
         this.cluster = cluster;
         this.replicas = replicas;
+        this.maxWaiting = memory.maxWaitingLookups();
     }
 
     /** Fails all later lookups with {@code why}, because the broker stops. */
@@ -57,11 +55,11 @@ public final class PartitionFinder implements Partitions {
         if (known.isPresent() && isReady(query, image)) {
             return CompletableFuture.completedFuture(lookUp(query, image));
         }
-        if (waiting.get() >= MAX_WAITING) {
+        if (waiting.get() >= maxWaiting) {
             return CompletableFuture.completedFuture(
                     failed(
                             LogError.OVERLOADED,
-                            MAX_WAITING
+                            maxWaiting
                                     + " requests wait for unknown partitions or epochs, as many as this node's heap (-Xmx) allows"));
         }
         CompletableFuture<PartitionLookup> later = findLater(query, known.isPresent());

@@ -36,14 +36,11 @@ final class PendingAppends {
      */
     private static final long MAX_UNCOMMITTED_RECORDS = 1 << 20;
 
-    /** Limit for a batch after decompression. Several readers decode one at a time, with copies. */
-    private static final int MAX_DECOMPRESSED_BYTES =
-            (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 32);
-
     private final PartitionLog log;
     private final LeaderEpoch epoch;
     private final LeaderProgress progress;
     private final Clock clock;
+    private final int maxDecompressedBytes;
     private final Runnable onAppended;
     private final UnwrittenAppends unwritten;
     private final CommitWaiters committed;
@@ -57,12 +54,14 @@ final class PendingAppends {
             LeaderEpoch epoch,
             LeaderProgress progress,
             Clock clock,
+            int maxDecompressedBytes,
             Executor writes,
             Runnable onAppended) {
         this.log = log;
         this.epoch = epoch;
         this.progress = progress;
         this.clock = clock;
+        this.maxDecompressedBytes = maxDecompressedBytes;
         this.onAppended = onAppended;
         this.unwritten = new UnwrittenAppends(log.partition(), writes);
         this.committed = new CommitWaiters(log.highWatermark());
@@ -79,7 +78,7 @@ final class PendingAppends {
         long deadlineNanos = clock.nanoTime() + timeout.toNanos();
         PartitionLog.CheckedAppend checked =
                 log.checkAsLeader(
-                        batches, epoch.number(), expectedBaseOffset, MAX_DECOMPRESSED_BYTES);
+                        batches, epoch.number(), expectedBaseOffset, maxDecompressedBytes);
         return unwritten.add(() -> write(checked, acks, deadlineNanos), deadlineNanos, wanted);
     }
 
@@ -164,9 +163,9 @@ final class PendingAppends {
         return new AppendTicket.Accepted(results, waiters.await(endOffset, deadlineNanos));
     }
 
-    private static LogFailure namingTheHeap(LogFailure failure) {
+    private LogFailure namingTheHeap(LogFailure failure) {
         return failure.error() == LogError.BATCH_TOO_LARGE
-                        && String.valueOf(MAX_DECOMPRESSED_BYTES)
+                        && String.valueOf(maxDecompressedBytes)
                                 .equals(failure.metadata().get("limit"))
                 ? new LogFailure(
                         failure.error(),

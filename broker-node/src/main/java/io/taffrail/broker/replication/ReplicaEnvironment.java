@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.DirectoryId;
@@ -28,4 +29,5 @@ public record ReplicaEnvironment(
         ReplicaFaults faults,
         IsrProposals proposals,
         ReplicaStreams streams,
-        FlushObserver flushes) {}
+        FlushObserver flushes,
+        MemoryPlan memory) {}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.DataDirectoryException;
 import io.taffrail.logstore.DiskReserve;
@@ -36,10 +37,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaLogs {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogs.class);
 
-    /** Holds more than a second of the traffic at which batches are small. */
-    private static final long TAIL_BYTES = Math.min(8 << 20, Runtime.getRuntime().maxMemory() / 64);
-
-    private final TailBuffer tail = new TailBuffer(TAIL_BYTES);
+    private final TailBuffer tail;
     private final FileSystem files;
     private final Clock clock;
     private final Executor flusher;
@@ -49,23 +47,6 @@ public final class ReplicaLogs {
     private final DataDirectory directory;
     private final MetadataVersion appliedAtStart;
     private final Optional<Map<String, Long>> cleanEndOffsets;
-
-    /** Creates logs without a journal, whose limit of producers follows the heap. */
-    ReplicaLogs(
-            FileSystem files,
-            Clock clock,
-            Executor flusher,
-            DiskReserve reserve,
-            DataDirectory directory) {
-        this(
-                files,
-                clock,
-                flusher,
-                reserve,
-                new ProducerLimit(ProducerLimit.auto()),
-                Optional.empty(),
-                directory);
-    }
 
     /**
      * @param flusher executor for rounds of fsync, each of which blocks a thread
@@ -77,7 +58,9 @@ public final class ReplicaLogs {
             DiskReserve reserve,
             ProducerLimit producers,
             Optional<Journal> journal,
-            DataDirectory directory) {
+            DataDirectory directory,
+            MemoryPlan memory) {
+        this.tail = new TailBuffer(memory.tailBytes());
         this.files = files;
         this.clock = clock;
         this.flusher = flusher;

@@ -22,12 +22,7 @@ final class Accounts {
     private final Supplier<MetadataImage> metadata;
     private final Clock clock;
     private final QuotaDelays delays;
-    private final Cache<String, Account> accounts =
-            CacheBuilder.newBuilder()
-                    .maximumWeight(HeapPart.BYTES)
-                    .weigher(Accounts::heapBytes)
-                    .expireAfterAccess(Duration.ofMinutes(10))
-                    .build();
+    private final Cache<String, Account> accounts;
 
     /** State of one principal under one policy. */
     record Account(AccessPolicy policy, Rights rights, Throttle throttle) {}
@@ -36,10 +31,17 @@ final class Accounts {
             SecurityConfig config,
             Supplier<MetadataImage> metadata,
             Clock clock,
-            MeterRegistry registry) {
+            MeterRegistry registry,
+            long cacheBytes) {
         this.config = config;
         this.metadata = metadata;
         this.clock = clock;
+        this.accounts =
+                CacheBuilder.newBuilder()
+                        .maximumWeight(cacheBytes)
+                        .weigher(Accounts::heapBytes)
+                        .expireAfterAccess(Duration.ofMinutes(10))
+                        .build();
         this.delays = new QuotaDelays(registry);
     }
 

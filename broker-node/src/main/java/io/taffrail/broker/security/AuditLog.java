@@ -57,15 +57,18 @@ final class AuditLog implements AutoCloseable {
     private final ThreadPoolExecutor writer;
 
     // Separate, so that neither refusals nor large changes can hide a change.
-    private final AuditBacklog refusals = new AuditBacklog(HeapPart.BYTES);
-    private final AuditBacklog changes = new AuditBacklog(HeapPart.BYTES);
-    private final AuditBacklog largeChanges = new AuditBacklog(HeapPart.BYTES);
+    private final AuditBacklog refusals;
+    private final AuditBacklog changes;
+    private final AuditBacklog largeChanges;
 
     private boolean failing; // on the writer's thread
 
-    AuditLog(Optional<Path> file, Clock clock, MeterRegistry registry) {
+    AuditLog(Optional<Path> file, Clock clock, MeterRegistry registry, long backlogBytes) {
         this.file = file;
         this.clock = clock;
+        this.refusals = new AuditBacklog(backlogBytes);
+        this.changes = new AuditBacklog(backlogBytes);
+        this.largeChanges = new AuditBacklog(backlogBytes);
         this.registry = registry;
         this.lost =
                 Counter.builder("taffrail.audit.lost")

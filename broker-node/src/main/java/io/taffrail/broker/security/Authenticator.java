@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.model.Clock;
 import io.taffrail.model.RefusedException;
 import java.io.IOException;
@@ -22,12 +23,12 @@ final class Authenticator implements AutoCloseable {
     private final Clock clock;
     private final Optional<TokenVerifier> tokens;
 
-    Authenticator(SecurityConfig config, Clock clock) throws IOException {
+    Authenticator(SecurityConfig config, Clock clock, MemoryPlan memory) throws IOException {
         this.config = config;
         this.clock = clock;
         this.tokens =
                 config.tokens().isPresent()
-                        ? Optional.of(new TokenVerifier(config.tokens().get(), clock))
+                        ? Optional.of(new TokenVerifier(config.tokens().get(), clock, memory))
                         : Optional.empty();
     }
 

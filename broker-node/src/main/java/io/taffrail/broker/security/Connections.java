@@ -42,11 +42,11 @@ final class Connections {
     private final LoadingCache<InetAddress, Address> addresses;
     private final AtomicInteger plaintext = new AtomicInteger();
 
-    Connections(Clock clock, MeterRegistry registry) {
+    Connections(Clock clock, MeterRegistry registry, long cacheBytes) {
         this.clock = clock;
         this.addresses =
                 CacheBuilder.newBuilder()
-                        .maximumSize(HeapPart.BYTES / ADDRESS_BYTES)
+                        .maximumSize(cacheBytes / ADDRESS_BYTES)
                         .expireAfterAccess(Duration.ofMinutes(1))
                         .build(
                                 CacheLoader.from(

@@ -9,6 +9,7 @@ import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.CurrentSslContext;
 import io.taffrail.api.transport.Reloading;
 import io.taffrail.broker.http.HttpSecurity;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.server.ApiSecurity;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogFailure;
@@ -59,17 +60,24 @@ public final class NodeSecurity implements AutoCloseable {
             String host,
             Supplier<MetadataImage> metadata,
             Clock clock,
-            MeterRegistry registry)
+            MeterRegistry registry,
+            MemoryPlan memory)
             throws IOException {
         this.config = config;
         this.host = host;
         this.clock = clock;
         tls = Reloading.load(config.tlsFiles(), () -> NodeTls.load(config));
-        authenticator = new Authenticator(config, clock);
-        accounts = new Accounts(config, metadata, clock, registry);
-        audit = new AuditLog(config.auditFile(), clock, registry);
+        authenticator = new Authenticator(config, clock, memory);
+        accounts = new Accounts(config, metadata, clock, registry, memory.securityCacheBytes());
+        audit = new AuditLog(config.auditFile(), clock, registry, memory.auditBacklogBytes());
         audit.check();
-        gate = new Gate(tls, authenticator, accounts, new Connections(clock, registry), audit);
+        gate =
+                new Gate(
+                        tls,
+                        authenticator,
+                        accounts,
+                        new Connections(clock, registry, memory.securityCacheBytes()),
+                        audit);
         Gauge.builder("taffrail.tls.certificate.expiry", () -> tls.get().expiry().getEpochSecond())
                 .baseUnit("seconds")
                 .description("Unix time at which the certificate in use expires")

@@ -17,6 +17,7 @@ import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -41,10 +42,6 @@ import java.util.concurrent.TimeUnit;
  * without a thread, so it delays no other token. Thread-safe.
  */
 final class TokenVerifier implements AutoCloseable {
-    /**
-     * Limit for each of the two kinds of waiting. A call that waits has up to 16 KiB of headers.
-     */
-    private static final int MAX_WAITING = (int) Math.min(1_000, 2 * HeapPart.BYTES / (16 << 10));
 
     private static final int ENTRY_BYTES = 300;
 
@@ -53,30 +50,36 @@ final class TokenVerifier implements AutoCloseable {
     private final SecurityConfig.Tokens config;
     private final Clock clock;
     private final IssuerKeys keys;
-    private final Semaphore roomToWaitForKeys = new Semaphore(MAX_WAITING);
-    private final ExecutorService verifying =
-            new ThreadPoolExecutor(
-                    2,
-                    2,
-                    0,
-                    TimeUnit.SECONDS,
-                    new ArrayBlockingQueue<>(MAX_WAITING),
-                    new ThreadFactoryBuilder().setNameFormat("tokens-%d").setDaemon(true).build());
+    private final Semaphore roomToWaitForKeys;
+    private final ExecutorService verifying;
 
     /**
      * Valid tokens. They are checked again after a minute, because the issuer may have withdrawn
      * their key.
      */
-    private final Cache<String, VerifiedToken> verified =
-            CacheBuilder.newBuilder()
-                    .maximumWeight(HeapPart.BYTES)
-                    .weigher(TokenVerifier::heapBytes)
-                    .expireAfterWrite(Duration.ofMinutes(1))
-                    .build();
+    private final Cache<String, VerifiedToken> verified;
 
-    TokenVerifier(SecurityConfig.Tokens config, Clock clock) throws IOException {
+    TokenVerifier(SecurityConfig.Tokens config, Clock clock, MemoryPlan memory) throws IOException {
         this.config = config;
         this.clock = clock;
+        this.roomToWaitForKeys = new Semaphore(memory.maxWaitingTokens());
+        this.verifying =
+                new ThreadPoolExecutor(
+                        2,
+                        2,
+                        0,
+                        TimeUnit.SECONDS,
+                        new ArrayBlockingQueue<>(memory.maxWaitingTokens()),
+                        new ThreadFactoryBuilder()
+                                .setNameFormat("tokens-%d")
+                                .setDaemon(true)
+                                .build());
+        this.verified =
+                CacheBuilder.newBuilder()
+                        .maximumWeight(memory.securityCacheBytes())
+                        .weigher(TokenVerifier::heapBytes)
+                        .expireAfterWrite(Duration.ofMinutes(1))
+                        .build();
         this.keys = new IssuerKeys(config, clock);
         Set<JWSAlgorithm> asymmetric = new HashSet<>(JWSAlgorithm.Family.RSA);
         asymmetric.addAll(JWSAlgorithm.Family.EC);

@@ -27,6 +27,7 @@ import io.taffrail.broker.connection.ConnectionLimit;
 import io.taffrail.broker.connection.EndsWithConnection;
 import io.taffrail.broker.connection.Redirects;
 import io.taffrail.broker.connection.SilenceLimit;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
@@ -58,15 +59,15 @@ public final class ApiServer implements AutoCloseable {
     private static final String OVERALL = "";
 
     private final ApiLimits limits;
+    private final MemoryPlan plan;
     private final Optional<ApiSecurity> security;
     private final ClusterIdCheck clusterIdCheck;
     private final ConnectionLimit connections;
     private final ConnectionLifetimes lifetimes;
     private final Redirects redirects = new Redirects(Clock.SYSTEM);
     private final EventLoops eventLoops = EventLoops.start();
-    private final ClientMemory memory = new ClientMemory();
-    private final PendingCalls pending =
-            new PendingCalls(Runtime.getRuntime().maxMemory() / 4, eventLoops.timer());
+    private final ClientMemory memory;
+    private final PendingCalls pending;
     private final HealthStatusManager health = new HealthStatusManager();
     private final List<String> healthNames = new ArrayList<>(List.of(OVERALL));
     private final Server server;
@@ -74,11 +75,15 @@ public final class ApiServer implements AutoCloseable {
     private ApiServer(
             HostPort listen,
             ApiLimits limits,
+            MemoryPlan plan,
             ApiServices services,
             CallObserver observer,
             ByteBufAllocator allocator,
             Optional<ApiSecurity> security) {
         this.limits = limits;
+        this.plan = plan;
+        this.memory = new ClientMemory(plan);
+        this.pending = new PendingCalls(plan.pendingCallBytes(), eventLoops.timer());
         this.security = security;
         this.clusterIdCheck = new ClusterIdCheck(services.clusterId());
         this.connections =
@@ -124,12 +129,14 @@ public final class ApiServer implements AutoCloseable {
     public static ApiServer start(
             HostPort listen,
             ApiLimits limits,
+            MemoryPlan plan,
             ApiServices services,
             CallObserver observer,
             ByteBufAllocator allocator,
             Optional<ApiSecurity> security)
             throws ApiListenException {
-        ApiServer api = new ApiServer(listen, limits, services, observer, allocator, security);
+        ApiServer api =
+                new ApiServer(listen, limits, plan, services, observer, allocator, security);
         try {
             api.server.start();
             return api;
@@ -159,7 +166,9 @@ public final class ApiServer implements AutoCloseable {
                 .channelFactory(this::listeningChannel)
                 .withChildOption(ChannelOption.ALLOCATOR, allocator)
                 .maxInboundMessageSize(Integer.MAX_VALUE) // RequestSize limits it instead
-                .addStreamTracerFactory(RequestSize.limitedTo(limits.maxRequestBytes(), pending))
+                .addStreamTracerFactory(
+                        RequestSize.limitedTo(
+                                limits.maxRequestBytes(), plan.maxParsedRequestBytes(), pending))
                 .maxConcurrentCallsPerConnection(limits.maxStreamsPerConnection())
                 .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(PING_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)

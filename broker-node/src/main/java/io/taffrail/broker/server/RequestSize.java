@@ -38,9 +38,8 @@ final class RequestSize extends ServerStreamTracer {
     /** Size of headers that the estimate for each stream includes. */
     private static final int USUAL_HEADER_BYTES = 2 << 10;
 
-    private static final long MAX_PARSED_BYTES = Runtime.getRuntime().maxMemory() / 8;
-
     private final int maxBytes;
+    private final long maxParsedBytes;
     private final PendingCalls pending;
     private final long headerBytes;
     private long admittedBytes; // guarded by this
@@ -52,10 +51,11 @@ final class RequestSize extends ServerStreamTracer {
     private boolean ended; // guarded by this
     private Runnable refusal = () -> {};
 
-    private RequestSize(int maxBytes, PendingCalls pending, Metadata headers) {
+    private RequestSize(int maxBytes, long maxParsedBytes, PendingCalls pending, Metadata headers) {
         this.pending = pending;
         this.headerBytes = Math.max(0, sizeOf(headers) - USUAL_HEADER_BYTES);
         this.maxBytes = maxBytes;
+        this.maxParsedBytes = maxParsedBytes;
     }
 
     private static long sizeOf(Metadata headers) {
@@ -67,11 +67,12 @@ final class RequestSize extends ServerStreamTracer {
     }
 
     /** Returns the factory with which a server measures all its calls. */
-    static ServerStreamTracer.Factory limitedTo(int maxBytes, PendingCalls pending) {
+    static ServerStreamTracer.Factory limitedTo(
+            int maxBytes, long maxParsedBytes, PendingCalls pending) {
         return new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-                return new RequestSize(maxBytes, pending, headers);
+                return new RequestSize(maxBytes, maxParsedBytes, pending, headers);
             }
         };
     }
@@ -182,7 +183,7 @@ final class RequestSize extends ServerStreamTracer {
                 && method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema) {
             long parsedBytes =
                     ParsedSize.of(received.bytes(), schema.getMethodDescriptor().getInputType());
-            if (parsedBytes > MAX_PARSED_BYTES) {
+            if (parsedBytes > ofCurrentCall().maxParsedBytes) {
                 throw StatusTranslator.toException(
                         LogFailure.of(
                                 LogError.REQUEST_TOO_LARGE,

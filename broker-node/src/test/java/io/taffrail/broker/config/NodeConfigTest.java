@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.broker.fetch.FetchLimits;
 import io.taffrail.broker.group.GroupLimits;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.produce.ProduceLimits;
 import io.taffrail.broker.security.CertificateMapping;
 import io.taffrail.broker.security.SecurityConfig;
@@ -37,6 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class NodeConfigTest {
+    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+
     private static final Map<String, String> NO_ENVIRONMENT = Map.of();
 
     /**
@@ -166,13 +169,15 @@ final class NodeConfigTest {
                                 new ReplicationConfig(
                                         Duration.ofSeconds(5),
                                         100L << 20,
-                                        ReplicaLimits.ofHeap(Runtime.getRuntime().maxMemory())),
+                                        ReplicaLimits.fitting(
+                                                HEAP_BYTES / 16 * 3, HEAP_BYTES / 16)),
                                 new LimitsConfig(
                                         ApiLimits.DEFAULTS,
                                         ProduceLimits.DEFAULT,
                                         FetchLimits.DEFAULT,
-                                        GroupLimits.forHeap(Runtime.getRuntime().maxMemory()),
-                                        ProducerLimit.auto()),
+                                        new GroupLimits(HEAP_BYTES / 8),
+                                        ProducerLimit.auto(),
+                                        MemoryPlan.ofThisProcess()),
                                 LogFormat.TEXT,
                                 new TracesConfig(Optional.empty(), 1),
                                 Optional.empty(),
@@ -243,7 +248,8 @@ final class NodeConfigTest {
                                                 FetchLimits.DEFAULT.idleInterval(),
                                                 FetchLimits.DEFAULT.tailAge()),
                                         new GroupLimits(20202020),
-                                        1716),
+                                        1716,
+                                        MemoryPlan.ofThisProcess()),
                                 LogFormat.JSON,
                                 new TracesConfig(
                                         Optional.of(URI.create("https://otel:4318")), 0.25),

@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.SimulatedMachine;
@@ -76,8 +77,9 @@ class HungWriteTest {
                                 TestReplicas.NO_FAULTS,
                                 (proposal, answer) -> {},
                                 target -> {},
-                                FlushObserver.NONE),
-                        new ReplicaLogs(
+                                FlushObserver.NONE,
+                                MemoryPlan.ofThisProcess()),
+                        TestReplicas.logs(
                                 files,
                                 clock,
                                 Runnable::run,

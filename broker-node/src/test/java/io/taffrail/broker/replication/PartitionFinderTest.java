@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import static java.util.concurrent.CompletableFuture.runAsync;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.testing.FakeClusterView;
 import io.taffrail.broker.testing.TestReplicas;
@@ -48,7 +49,7 @@ class PartitionFinderTest {
     void start() throws IOException {
         directory = DataDirectory.open(files, folder.resolve("data"), 1);
         replicas = replicas(directory.directoryId(), Runnable::run);
-        finder = new PartitionFinder(1, cluster, replicas);
+        finder = new PartitionFinder(1, cluster, replicas, MemoryPlan.ofThisProcess());
         cluster.apply(TestImages.broker(2, "two.example"));
         cluster.apply(TestImages.topic("orders", TOPIC, 2, 2));
     }
@@ -57,7 +58,7 @@ class PartitionFinderTest {
         DiskReserve reserve = new DiskReserve(files, directory.path(), Clock.SYSTEM, 0);
         return new Replicas(
                 TestReplicas.environment(1, directoryId, TestReplicas.NO_FAULTS, blocking),
-                new ReplicaLogs(files, Clock.SYSTEM, Runnable::run, reserve, directory),
+                TestReplicas.logs(files, Clock.SYSTEM, Runnable::run, reserve, directory),
                 TopicDefaults.BUILT_IN);
     }
 
@@ -108,7 +109,8 @@ class PartitionFinderTest {
     @Test
     void knowsNothingOfAnyTopicBeforeItReadTheMetadata() throws Exception {
         FakeClusterView unread = new FakeClusterView();
-        PartitionFinder starting = new PartitionFinder(1, unread, replicas);
+        PartitionFinder starting =
+                new PartitionFinder(1, unread, replicas, MemoryPlan.ofThisProcess());
 
         LogFailure failure =
                 failure(
@@ -187,7 +189,7 @@ class PartitionFinderTest {
         CompletableFuture<Void> applied = runAsync(() -> apply(opening, image));
 
         CompletableFuture<PartitionLookup> found =
-                new PartitionFinder(1, cluster, opening)
+                new PartitionFinder(1, cluster, opening, MemoryPlan.ofThisProcess())
                         .find(
                                 new PartitionQuery(
                                         "orders", 1, Optional.empty(), OptionalInt.empty()));

@@ -76,7 +76,7 @@ class ReplicasTest {
                 new Replicas(
                         TestReplicas.environment(
                                 BROKER, directory.directoryId(), new RecordedFaults(), blocking),
-                        new ReplicaLogs(
+                        TestReplicas.logs(
                                 files,
                                 Clock.SYSTEM,
                                 blocking,

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.partition.IsrProposal;
 import io.taffrail.broker.partition.ProposalAnswer;
 import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.Machine;
+import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.CleanMark;
@@ -69,7 +71,7 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
         brokerEpoch = epoch;
         directory = DataDirectory.open(disk, Path.of("/data"), id, this, clock);
         ReplicaLogs logs =
-                new ReplicaLogs(
+                TestReplicas.logs(
                         disk,
                         clock,
                         this::fsync,
@@ -90,7 +92,8 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
                                 this,
                                 this,
                                 streamed -> target = streamed,
-                                FlushObserver.NONE),
+                                FlushObserver.NONE,
+                                MemoryPlan.ofThisProcess()),
                         logs,
                         TopicDefaults.BUILT_IN);
     }

@@ -97,7 +97,7 @@ class SlowDiskTest {
                 new Replicas(
                         TestReplicas.environment(
                                 BROKER, directory.directoryId(), faults, Runnable::run),
-                        new ReplicaLogs(
+                        TestReplicas.logs(
                                 disk,
                                 clock,
                                 fsyncs,

@@ -50,7 +50,7 @@ class TooManyOpenFilesTest {
                                 directory.directoryId(),
                                 TestReplicas.NO_FAULTS,
                                 Runnable::run),
-                        new ReplicaLogs(
+                        TestReplicas.logs(
                                 disk,
                                 Clock.SYSTEM,
                                 Runnable::run,

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that principals cannot fill the heap with their accounts. */
 class AccountsTest {
+    private static final long CACHE_BYTES = 16 << 20;
+
     @Test
     void forgetsTheOldestPrincipalsWhenTheirNamesFillItsPartOfTheHeap() {
         Path unread = Path.of("unread");
@@ -34,13 +36,14 @@ class AccountsTest {
                         config,
                         () -> MetadataImage.EMPTY,
                         new SimulatedClock(),
-                        new SimpleMeterRegistry());
+                        new SimpleMeterRegistry(),
+                        CACHE_BYTES);
         Caller first = new Caller("token:first", Long.MAX_VALUE);
         Accounts.Account account = accounts.of(first);
         assertThat(accounts.of(first)).isSameAs(account);
 
         String name = "token:" + "x".repeat(10_000);
-        for (long i = 0; i < HeapPart.BYTES / name.length(); i++) {
+        for (long i = 0; i < CACHE_BYTES / name.length(); i++) {
             accounts.of(new Caller(name + i, Long.MAX_VALUE));
         }
 

@@ -18,6 +18,7 @@ import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.testing.LoopbackHttp;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
@@ -78,7 +79,8 @@ class TokenVerifierTest {
                                 Optional.of(Files.writeString(folder.resolve("token"), "own\n")),
                                 "sub",
                                 Duration.ZERO),
-                        Clock.SYSTEM);
+                        Clock.SYSTEM,
+                        MemoryPlan.ofThisProcess());
     }
 
     private void serveKeys(HttpExchange request) throws IOException {

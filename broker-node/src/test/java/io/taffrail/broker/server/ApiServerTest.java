@@ -37,6 +37,7 @@ import io.taffrail.api.v1.WatchClusterRequest;
 import io.taffrail.api.v1.WatchClusterResponse;
 import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.testing.ApiFixture;
 import io.taffrail.broker.testing.Eventually;
 import io.taffrail.broker.testing.Failures;
@@ -172,6 +173,7 @@ class ApiServerTest {
         ApiServer.start(
                         address,
                         ApiLimits.DEFAULTS,
+                        MemoryPlan.ofThisProcess(),
                         new ApiServices(List.of(), List.of(), Optional::empty),
                         CallObserver.NONE,
                         PooledByteBufAllocator.DEFAULT,

@@ -17,6 +17,7 @@ import io.taffrail.broker.admin.ProgressMethod;
 import io.taffrail.broker.admin.ProgressReports;
 import io.taffrail.broker.admin.WatchTopicsMethod;
 import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.server.ApiLimits;
@@ -80,6 +81,7 @@ public final class ApiFixture implements AutoCloseable {
                 ApiServer.start(
                         LOOPBACK,
                         limits,
+                        MemoryPlan.ofThisProcess(),
                         new ApiServices(
                                 List.of(logService(), admin.service(), progress.service()),
                                 internal,

@@ -1,15 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.testing;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.broker.replication.FlushObserver;
 import io.taffrail.broker.replication.ReplicaEnvironment;
 import io.taffrail.broker.replication.ReplicaFaults;
+import io.taffrail.broker.replication.ReplicaLogs;
+import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.logstore.DiskReserve;
+import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.DirectoryId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
@@ -35,6 +42,24 @@ public final class TestReplicas {
 
     private TestReplicas() {}
 
+    /** Returns logs without a journal, whose limits follow the heap. */
+    public static ReplicaLogs logs(
+            FileSystem files,
+            Clock clock,
+            Executor flusher,
+            DiskReserve reserve,
+            DataDirectory directory) {
+        return new ReplicaLogs(
+                files,
+                clock,
+                flusher,
+                reserve,
+                new ProducerLimit(ProducerLimit.auto()),
+                Optional.empty(),
+                directory,
+                MemoryPlan.ofThisProcess());
+    }
+
     public static ReplicaEnvironment environment(
             int brokerId, DirectoryId directoryId, ReplicaFaults faults, Executor blocking) {
         return new ReplicaEnvironment(
@@ -49,6 +74,7 @@ public final class TestReplicas {
                 faults,
                 (proposal, answer) -> {},
                 target -> {},
-                FlushObserver.NONE);
+                FlushObserver.NONE,
+                MemoryPlan.ofThisProcess());
     }
 }

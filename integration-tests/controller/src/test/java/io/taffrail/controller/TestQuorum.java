@@ -162,7 +162,7 @@ final class TestQuorum implements AutoCloseable {
                 Duration.ofMillis(500),
                 snapshotThreshold,
                 false,
-                ReplicaLimits.ofHeap(4L << 30),
+                ReplicaLimits.fitting(768 << 20, 256 << 20),
                 "test");
     }
 

@@ -67,7 +67,7 @@ public final class TestSettings {
                 Duration.ofMillis(500),
                 snapshotThreshold,
                 false,
-                ReplicaLimits.ofHeap(4L << 30),
+                ReplicaLimits.fitting(768 << 20, 256 << 20),
                 "test");
     }
 }

@@ -67,7 +67,7 @@ public final class SimController extends SimNode {
                 SHORT_GRACE,
                 Long.MAX_VALUE,
                 true, // no operator is there to report a replaced disk
-                ReplicaLimits.ofHeap(4L << 30),
+                ReplicaLimits.fitting(768 << 20, 256 << 20),
                 "simulated");
     }
 

@@ -11,11 +11,10 @@ public record ReplicaLimits(int broker, int cluster) {
     private static final long OPEN_REPLICA_BYTES = 16 << 10; // ManyPartitionsTest measures 11 KB
     private static final long METADATA_BYTES = 1 << 10;
 
-    /** Returns the limits that give 3/16 of a heap to open replicas, and 1/16 to the metadata. */
-    public static ReplicaLimits ofHeap(long heapBytes) {
-        long sixteenth = heapBytes / 16;
+    /** Returns the limits for so much heap for open replicas, and so much for the metadata. */
+    public static ReplicaLimits fitting(long replicaBytes, long metadataBytes) {
         return new ReplicaLimits(
-                (int) Math.min(Integer.MAX_VALUE, 3 * sixteenth / OPEN_REPLICA_BYTES),
-                (int) Math.min(Integer.MAX_VALUE, sixteenth / METADATA_BYTES));
+                (int) Math.min(Integer.MAX_VALUE, replicaBytes / OPEN_REPLICA_BYTES),
+                (int) Math.min(Integer.MAX_VALUE, metadataBytes / METADATA_BYTES));
     }
 }

@@ -53,10 +53,16 @@ public final class ProducerLimit {
         this.max = max;
     }
 
-    /** Returns the number of producers that fit into a sixteenth of this process's heap. */
+    /**
+     * Returns the limit for a log outside a node, which gets a sixteenth of this process's heap.
+     */
     public static int auto() {
-        return (int)
-                Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 16 / PRODUCER_BYTES);
+        return fitting(Runtime.getRuntime().maxMemory() / 16);
+    }
+
+    /** Returns the number of producers that fit into so much heap. */
+    public static int fitting(long bytes) {
+        return (int) Math.min(Integer.MAX_VALUE, bytes / PRODUCER_BYTES);
     }
 
     public int max() {

@@ -35,7 +35,11 @@ class ClusterUpkeepTest {
     private final LocalLog log = new LocalLog();
     private final ReplicaAdmission admission =
             new ReplicaAdmission(
-                    log, 1, ReplicaLimits.ofHeap(1 << 30), new ReportedLimits(), Runnable::run);
+                    log,
+                    1,
+                    ReplicaLimits.fitting(192 << 20, 64 << 20),
+                    new ReportedLimits(),
+                    Runnable::run);
     private final ClusterUpkeep upkeep = new ClusterUpkeep(log, admission);
     private long now = -7;
     private int incarnations;

@@ -10,6 +10,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.handler.ssl.OpenSsl;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.security.CertificateMapping;
 import io.taffrail.broker.security.NodeSecurity;
 import io.taffrail.broker.security.SecurityConfig;
@@ -74,7 +75,12 @@ class RenewalTest {
                         Optional.empty());
         security =
                 new NodeSecurity(
-                        config, host, () -> MetadataImage.EMPTY, clock, new SimpleMeterRegistry());
+                        config,
+                        host,
+                        () -> MetadataImage.EMPTY,
+                        clock,
+                        new SimpleMeterRegistry(),
+                        MemoryPlan.ofThisProcess());
         ScheduledExecutorService byHand =
                 new ScheduledThreadPoolExecutor(0) {
                     @Override

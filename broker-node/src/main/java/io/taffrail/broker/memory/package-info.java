@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Division of a node's heap and direct memory. Imports no other package of the broker. */
+package io.taffrail.broker.memory;
