@@ -2,6 +2,7 @@
 package io.taffrail.broker.fetch;
 
 import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.Partitions;
 import io.taffrail.broker.trace.RequestTraces;
@@ -24,4 +25,5 @@ public record FetchEnvironment(
         Executor readers,
         ScheduledExecutorService timer,
         Clock clock,
-        RequestTraces traces) {}
+        RequestTraces traces,
+        MemoryPlan memory) {}

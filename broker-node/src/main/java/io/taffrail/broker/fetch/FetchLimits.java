@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import java.time.Duration;
 
 /**
@@ -46,18 +47,14 @@ public record FetchLimits(
         require(!tailAge.isNegative(), "tailAge", tailAge);
     }
 
-    /**
-     * Returns these limits for a process with so much direct memory. Responses may hold half of it,
-     * because requests, replication and Raft need the rest. A process without direct memory can
-     * serve no request at all.
-     */
-    FetchLimits within(long directMemoryBytes) {
+    /** Returns these limits with no more memory for responses than the plan allows. */
+    FetchLimits within(MemoryPlan memory) {
         return new FetchLimits(
                 maxSlotsPerStream,
                 maxCreditBytes,
                 maxResponseBytes,
                 onReadyThresholdBytes,
-                Math.min(heldBytes, directMemoryBytes / 2),
+                Math.min(heldBytes, memory.fetchBufferBytes()),
                 idleInterval,
                 tailAge);
     }

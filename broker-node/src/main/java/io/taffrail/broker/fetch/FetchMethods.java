@@ -10,7 +10,6 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import io.netty.util.internal.PlatformDependent;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
@@ -57,7 +56,7 @@ public final class FetchMethods {
             FetchLimits asked,
             FetchObserver observer,
             ServingPath path) {
-        FetchLimits limits = asked.within(PlatformDependent.maxDirectMemory());
+        FetchLimits limits = asked.within(environment.memory());
         if (limits.heldBytes() < asked.heldBytes()) {
             LOG.atLevel(asked.heldBytes() == FetchLimits.DEFAULT.heldBytes() ? INFO : WARN)
                     .log(
@@ -76,7 +75,7 @@ public final class FetchMethods {
                         environment,
                         limits,
                         observer,
-                        new LogReads(source, zeroCopy),
+                        new LogReads(source, zeroCopy, environment.memory().maxResponseObjects()),
                         zeroCopy,
                         new ByteBudget(limits.heldBytes(), observer::heldBytes),
                         injecting());

@@ -26,10 +26,12 @@ final class LogReads {
 
     private final EntrySource source;
     private final ZeroCopy zeroCopy;
+    private final long maxObjects;
 
-    LogReads(EntrySource source, ZeroCopy zeroCopy) {
+    LogReads(EntrySource source, ZeroCopy zeroCopy, long maxObjects) {
         this.source = source;
         this.zeroCopy = zeroCopy;
+        this.maxObjects = maxObjects;
     }
 
     /** Returns the encoding as single records. */
@@ -37,7 +39,7 @@ final class LogReads {
         return new Encoding() {
             @Override
             public ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
-                return RecordRun.of(entries, aborted, plan);
+                return RecordRun.of(entries, aborted, plan, maxObjects);
             }
 
             @Override

@@ -251,7 +251,9 @@ final class ReadCall {
         }
         long bytesLeft = charge.orElseThrow().bytes() - responseBytes;
         int recordsLeft = bounds.maxRecords() - response.getRecordsCount();
-        if (bytesLeft <= 0 || recordsLeft <= 0 || headers >= RecordRun.MAX_OBJECTS) {
+        if (bytesLeft <= 0
+                || recordsLeft <= 0
+                || headers >= services.environment().memory().maxResponseObjects()) {
             gathered();
             return;
         }

@@ -18,8 +18,8 @@ import java.util.Optional;
  * before the start offset and from the end offset on.
  */
 final class RecordRun {
-    /** Maximum number of records and headers in a response. Two bytes can become such an object. */
-    static final long MAX_OBJECTS = Runtime.getRuntime().maxMemory() / (4 << 10);
+    /** Maximum number of records and headers in a response. */
+    private final long maxObjects;
 
     private final AbortedRanges aborted;
     private final ReadPlan plan;
@@ -32,14 +32,16 @@ final class RecordRun {
     private long passedFrom = -1; // start of the markers and aborted batches at the end
     private Optional<LogFailure> failure = Optional.empty();
 
-    private RecordRun(AbortedRanges aborted, ReadPlan plan) {
+    private RecordRun(AbortedRanges aborted, ReadPlan plan, long maxObjects) {
         this.aborted = aborted;
         this.plan = plan;
+        this.maxObjects = maxObjects;
         this.nextOffset = plan.fromOffset();
     }
 
-    static ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
-        RecordRun run = new RecordRun(aborted, plan);
+    static ReadOutcome of(
+            ByteBuffer entries, AbortedRanges aborted, ReadPlan plan, long maxObjects) {
+        RecordRun run = new RecordRun(aborted, plan, maxObjects);
         run.gather(entries);
         return run.outcome();
     }
@@ -95,7 +97,7 @@ final class RecordRun {
                 return;
             }
             objects += 1 + cursor.headerCount();
-            if (objects > MAX_OBJECTS) {
+            if (objects > maxObjects) {
                 // After other records, this only ends the response.
                 fail(Failures.tooManyHeaders(offset, cursor.headerCount()));
                 return;

@@ -168,7 +168,8 @@ final class BrokerServices implements AutoCloseable {
                         setting.threads().readers(),
                         setting.threads().timer(),
                         setting.clock(),
-                        traces),
+                        traces,
+                        setting.config().limits().memory()),
                 setting.config().limits().fetch(),
                 metrics,
                 servingPath);

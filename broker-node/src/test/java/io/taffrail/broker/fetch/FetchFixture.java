@@ -17,6 +17,7 @@ import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.connection.ConnectionLifetimes;
 import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.replication.PartitionLookup;
@@ -96,7 +97,8 @@ final class FetchFixture implements AutoCloseable {
                                 readers,
                                 timer,
                                 Clock.SYSTEM,
-                                RequestTraces.OFF),
+                                RequestTraces.OFF,
+                                MemoryPlan.ofThisProcess()),
                         limits,
                         FetchObserver.NONE,
                         path);

@@ -3,6 +3,7 @@ package io.taffrail.broker.fetch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.memory.MemoryPlan;
 import org.junit.jupiter.api.Test;
 
 class FetchLimitsTest {
@@ -12,8 +13,9 @@ class FetchLimitsTest {
     void responsesMayHoldHalfOfTheDirectMemory() {
         FetchLimits asked = FetchLimits.DEFAULT;
         assertThat(asked.heldBytes()).isEqualTo(256 * MIB);
-        assertThat(asked.within(256 * MIB).heldBytes()).isEqualTo(128 * MIB);
-        assertThat(asked.within(512 * MIB)).isEqualTo(asked);
-        assertThat(asked.within(1 << 30)).isEqualTo(asked);
+        assertThat(asked.within(new MemoryPlan(1 << 30, 256 * MIB)).heldBytes())
+                .isEqualTo(128 * MIB);
+        assertThat(asked.within(new MemoryPlan(1 << 30, 512 * MIB))).isEqualTo(asked);
+        assertThat(asked.within(new MemoryPlan(1 << 30, 1 << 30))).isEqualTo(asked);
     }
 }
