@@ -42,7 +42,7 @@ final class LeaderFetchSlot implements FetchSlot {
     private int announcedPartitions;
     private boolean reading; // on another thread
     private long readBeganNanos;
-    private boolean changedMeanwhile; // since that read began
+    private boolean changedMeanwhile; // since that read or the search began
     private boolean progressDue;
     private long lastSentNanos;
 
@@ -178,6 +178,7 @@ final class LeaderFetchSlot implements FetchSlot {
 
     private boolean start() {
         if (searching) {
+            changedMeanwhile = true;
             return false;
         }
         CompletableFuture<Start> found =
@@ -186,13 +187,14 @@ final class LeaderFetchSlot implements FetchSlot {
             return startAt(found.join());
         }
         searching = true;
+        changedMeanwhile = false;
         parts.stream().whenDone(found, this::searched, unused -> {});
         return false;
     }
 
     private void searched(Start found) {
         searching = false;
-        if (!ended && startAt(found)) {
+        if (!ended && (startAt(found) || changedMeanwhile)) {
             ready();
         }
     }

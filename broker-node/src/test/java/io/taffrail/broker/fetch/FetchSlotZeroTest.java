@@ -23,6 +23,7 @@ import io.taffrail.model.batch.Compression;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -180,6 +181,25 @@ class FetchSlotZeroTest {
         leader.knowHighWatermark(true);
         assertThat(latest.opened().getOpened().getNext().getOffset()).isEqualTo(1);
         assertThat(Batches.records(placed.batches(1))).containsExactly("0:x");
+    }
+
+    @Test
+    void startsAtATimeIfTheHighWatermarkBecomesKnownDuringTheSearch() {
+        Batches.appendEach(leader, "x");
+        leader.knowHighWatermark(false);
+        CompletableFuture<FetchReader> reader = new CompletableFuture<>();
+        leader.afterEachVisibility(
+                () -> {
+                    leader.afterEachVisibility(() -> {});
+                    leader.knowHighWatermark(true);
+                    assertThat(reader.join().hasNextSoon())
+                            .as("a response during the search")
+                            .isFalse();
+                });
+        FetchOpen.Builder open = FetchOpen.newBuilder().setTopic("a");
+        open.getStartBuilder().setTimestampMs(0);
+        reader.complete(fixture.read(open));
+        assertThat(reader.join().opened().getOpened().getNext().getOffset()).isZero();
     }
 
     @Test

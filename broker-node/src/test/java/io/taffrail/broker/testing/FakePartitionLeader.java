@@ -59,6 +59,7 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     private volatile boolean mayBeOldCopy;
     private volatile int partitionCount = 1;
     private volatile Runnable afterEachRead = () -> {};
+    private volatile Runnable afterEachVisibility = () -> {};
     private volatile Optional<LogFailure> ended = Optional.empty();
     private volatile Optional<LogFailure> refusal = Optional.empty();
     private final AtomicReference<Error> readError = new AtomicReference<>();
@@ -130,6 +131,11 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     /** Runs an action after each read, on the reading thread, before the result is returned. */
     public void afterEachRead(Runnable action) {
         afterEachRead = action;
+    }
+
+    /** Runs an action before {@link #visibility} returns what it has found. */
+    public void afterEachVisibility(Runnable action) {
+        afterEachVisibility = action;
     }
 
     /** Throws this error from the next read. */
@@ -361,7 +367,10 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
 
     @Override
     public Optional<Visibility> visibility() {
-        return highWatermark().stream().mapToObj(log::visibility).findFirst();
+        Optional<Visibility> visible =
+                highWatermark().stream().mapToObj(log::visibility).findFirst();
+        afterEachVisibility.run();
+        return visible;
     }
 
     @Override
