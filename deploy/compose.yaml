@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Three nodes for a trial, without TLS. Only this machine can connect, at localhost:9650. See docs/image.md.
+# Three nodes for a trial, without TLS. Only this machine can connect, at localhost:9650. See docs/install.md#container-image.
 name: taffrail
 
 x-settings: &settings
