@@ -53,7 +53,12 @@ class ManualExamplesIT {
     private PythonSession python; // null until the page needs it
 
     static List<String> pages() {
-        return List.of("README.md", "docs/concepts.md", "docs/producing.md", "docs/consuming.md");
+        return List.of(
+                "README.md",
+                "docs/concepts.md",
+                "docs/producing.md",
+                "docs/consuming.md",
+                "docs/stubs.md");
     }
 
     @BeforeAll
