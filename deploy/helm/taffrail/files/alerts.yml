@@ -160,7 +160,7 @@ groups:
           summary: "{{ $labels.instance }} stores no more records: its disk is full or has failed."
           description: Other brokers take over, as long as they have enough replicas in sync.
           runbook: >-
-            `taffrail broker describe ID --bootstrap ITS_ADDRESS` shows the state of the disk and its free space. If it is full, enlarge it
+            `taffrail broker describe ID` shows the state of the disk and its free space. If it is full, enlarge it
             or shorten the retention of large topics with `taffrail topic alter`. If it has failed, replace it, and run `taffrail cluster
             replace-disk NODE`.
           manual: docs/operations.md#taffraildisknotwritable
