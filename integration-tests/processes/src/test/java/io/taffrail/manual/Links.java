@@ -25,7 +25,8 @@ public final class Links {
             Pattern.compile("(.*/)?(target|node_modules|\\.(?!ci$)[^/]+)|data");
 
     private static final Pattern URL = Pattern.compile("[a-z]+:.*");
-    private static final Pattern NAMED_PAGE = Pattern.compile("\\bdocs/[\\w-]+\\.md(#[\\w-]+)?");
+    private static final Pattern NAMED_PAGE =
+            Pattern.compile("\\bdocs/([\\w-]+/)*[\\w-]+\\.md(#[\\w-]+)?");
 
     private final Path root;
     private final Map<Path, Set<String>> anchors = new HashMap<>();

@@ -21,7 +21,7 @@ class LinksTest {
         List<String> files =
                 tree.files().stream().filter(file -> !file.equals(README_OF_PACKAGE)).toList();
 
-        assertThat(files).contains("README.md", "docs/api.md");
+        assertThat(files).contains("README.md", "docs/api.md", "docs/internals/protocol.md");
         assertThat(tree.brokenLinks(files)).isEmpty();
     }
 
@@ -62,7 +62,8 @@ class LinksTest {
                 ```
                 [label]: old.md
                 """);
-        Files.writeString(root.resolve("run"), "docs/a.md#twice, docs/a.md#once or docs/b.md.");
+        Files.writeString(
+                root.resolve("run"), "docs/a.md#twice, docs/a.md#once, docs/in/c.md or docs/b.md.");
         Links links = new Links(root);
 
         assertThat(links.brokenLinks(links.files()))
@@ -75,6 +76,8 @@ class LinksTest {
                         "docs/a.md: old.md does not exist");
         assertThat(links.missingPages(links.files()))
                 .containsExactly(
-                        "run: docs/a.md#once names no heading", "run: docs/b.md does not exist");
+                        "run: docs/a.md#once names no heading",
+                        "run: docs/in/c.md does not exist",
+                        "run: docs/b.md does not exist");
     }
 }
