@@ -3,6 +3,7 @@ package io.taffrail.model.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.testseed.Mutations;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.model.batch;
+package io.taffrail.testseed;
 
 import java.util.Arrays;
 import java.util.Random;
 
 /** Random changes that find bugs in parsers: small ones, and values with a special meaning. */
-final class Mutations {
+public final class Mutations {
     private static final byte[] TELLING = {
         0x00,
         0x01,
@@ -25,7 +25,8 @@ final class Mutations {
 
     private Mutations() {}
 
-    static byte[] mutate(byte[] bytes, Random random) {
+    /** Returns a copy with one to three changes. */
+    public static byte[] mutate(byte[] bytes, Random random) {
         byte[] mutated = bytes.clone();
         for (int n = random.nextInt(3); n >= 0; n--) {
             mutated = mutateOnce(mutated, random);
@@ -33,7 +34,7 @@ final class Mutations {
         return mutated;
     }
 
-    static byte[] random(int maxBytes, Random random) {
+    public static byte[] random(int maxBytes, Random random) {
         byte[] bytes = new byte[random.nextInt(maxBytes + 1)];
         for (int n = 0; n < bytes.length; n++) {
             bytes[n] = anyByte(random);
