@@ -10,6 +10,8 @@ import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.RecordHeader;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -27,6 +29,7 @@ final class IncomingRecords {
     static final int MAX_HEADERS = 10_000;
 
     private static final int MAGIC_OFFSET = 16;
+    private static final int CHUNK_BYTES = 8 << 10;
 
     /**
      * Start of Snappy data in blocks, as Kafka's Java client writes it. Two versions of four bytes
@@ -71,13 +74,13 @@ final class IncomingRecords {
                 | BufferUnderflowException
                 | IllegalArgumentException
                 | IndexOutOfBoundsException
-                | CharacterCodingException e) {
+                | IOException e) {
             throw invalid("the batch is malformed: " + e.getMessage());
         }
     }
 
     private static ByteBuffer decompress(Compression codec, ByteBuffer compressed, int maxBytes)
-            throws CorruptRecordsException {
+            throws IOException {
         int at = compressed.position();
         if (codec != Compression.SNAPPY
                 || compressed.remaining() < 2 * Long.BYTES
@@ -86,11 +89,15 @@ final class IncomingRecords {
         }
         ByteArrayOutputStream plain = new ByteArrayOutputStream();
         compressed.position(at + 2 * Long.BYTES);
+        // One buffer for all blocks, because a request can contain millions of tiny ones.
+        byte[] chunk = new byte[CHUNK_BYTES];
         while (compressed.hasRemaining()) {
-            ByteBuffer block =
-                    codec.decompress(
-                            slice(compressed, compressed.getInt()), maxBytes - plain.size());
-            plain.write(block.array(), block.arrayOffset() + block.position(), block.remaining());
+            ByteBuffer block = slice(compressed, compressed.getInt());
+            try (InputStream in = codec.decompressing(block, maxBytes - plain.size())) {
+                for (int read = in.read(chunk); read >= 0; read = in.read(chunk)) {
+                    plain.write(chunk, 0, read);
+                }
+            }
         }
         return ByteBuffer.wrap(plain.toByteArray());
     }
