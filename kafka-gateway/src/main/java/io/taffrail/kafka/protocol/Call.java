@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -59,8 +60,12 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     }
 
     static Call parse(Session session, ByteBuffer frame) {
+        return parsing(() -> read(session, frame));
+    }
+
+    private static <T> T parsing(Supplier<T> step) {
         try {
-            return read(session, frame);
+            return step.get();
         } catch (BadClientException e) {
             throw e;
         } catch (RuntimeException e) { // the generated readers throw many kinds
@@ -97,9 +102,20 @@ final class Call implements Conversation.Exchange, Conversation.Response {
                         version,
                         header.correlationId(),
                         Objects.requireNonNullElse(header.clientId(), ""),
-                        api.get().read(reader, version));
-        call.charge(reader.objectBytes());
+                        started -> started.readBody(api.get(), reader).apply(started));
+        // A body can be costly, so it waits for the check in start() if the client has no identity.
+        // An authentication that is in progress may still succeed before that.
+        if (session.maySend(key)) {
+            call.work = call.readBody(api.get(), reader);
+        }
         return call;
+    }
+
+    private Function<Call, CompletableFuture<? extends ApiMessage>> readBody(
+            Api<?> api, CountingReader reader) {
+        var handler = parsing(() -> api.read(reader, version));
+        charge(reader.objectBytes());
+        return handler;
     }
 
     private void charge(long bytes) {

@@ -2,12 +2,14 @@
 package io.taffrail.kafka.protocol;
 
 import io.taffrail.kafka.server.BadClientException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
 /**
  * Source of a request that limits the number of its fields, because a byte can become an object of
- * fifty.
+ * fifty. It also limits the CPU time of parsing. For one thread.
  */
 final class CountingReader extends ByteBufferAccessor {
     /** Enough for 10,000 partitions with a topic each. */
@@ -15,7 +17,12 @@ final class CountingReader extends ByteBufferAccessor {
 
     private static final int FIELD_BYTES = 48;
 
+    private static final int FIELDS_PER_CHECK = 256;
+    private static final long MAX_CPU_NANOS = 500_000_000;
+    private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+
     private int fields;
+    private long firstCheckNanos;
 
     CountingReader(ByteBuffer frame) {
         super(frame);
@@ -24,6 +31,24 @@ final class CountingReader extends ByteBufferAccessor {
     private void count() {
         if (++fields > MAX_FIELDS) {
             throw new BadClientException("a request has more than " + MAX_FIELDS + " fields");
+        }
+        if (fields % FIELDS_PER_CHECK == 0) {
+            checkTime();
+        }
+    }
+
+    /**
+     * Ends a request that blocks the event loop. Kafka's readers collect topics in hash tables
+     * whose growth takes cubic time if names are equal: seconds for 2,000. This check cannot
+     * interrupt one such step.
+     */
+    private void checkTime() {
+        long nowNanos = THREADS.getCurrentThreadCpuTime(); // excludes pauses of a busy machine
+        if (fields == FIELDS_PER_CHECK) {
+            firstCheckNanos = nowNanos;
+        } else if (nowNanos - firstCheckNanos > MAX_CPU_NANOS) {
+            throw new BadClientException(
+                    "a request takes more than 0.5 s to parse, probably because it repeats a name");
         }
     }
 

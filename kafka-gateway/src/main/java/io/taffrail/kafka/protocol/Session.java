@@ -98,9 +98,13 @@ public final class Session implements Conversation {
         return identityEndMs == Long.MIN_VALUE;
     }
 
+    boolean maySend(ApiKeys key) {
+        return WITHOUT_IDENTITY.contains(key) || System.currentTimeMillis() < identityEndMs;
+    }
+
     /** Ends the connection unless the client may send this request now. */
     void requireIdentity(ApiKeys key) {
-        if (!WITHOUT_IDENTITY.contains(key) && System.currentTimeMillis() >= identityEndMs) {
+        if (!maySend(key)) {
             throw new BadClientException(
                     neverAuthenticated()
                             ? "the client has not authenticated: it needs security.protocol=SASL_SSL"
