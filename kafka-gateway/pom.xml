@@ -47,5 +47,10 @@
       <artifactId>assertj-core</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.taffrail</groupId>
+      <artifactId>test-seed</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>
