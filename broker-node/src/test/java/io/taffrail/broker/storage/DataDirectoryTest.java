@@ -182,11 +182,16 @@ final class DataDirectoryTest {
     void refusesANewerFormat() throws IOException {
         open(3).close();
         new SmallFile(disk, DIRECTORY.resolve("node.properties"), "taffrail-node 1")
-                .replace(List.of("format_version 4", "node_id 3", "owner whoever"));
+                .replace(
+                        List.of(
+                                "format_version " + (FeatureLevel.MAX + 1),
+                                "node_id 3",
+                                "owner whoever"));
         assertThatThrownBy(() -> open(3))
                 .isInstanceOf(DataDirectoryException.class)
                 .hasMessageContaining(
-                        "has format version 4, but this version of Taffrail reads only up to 3")
+                        "has format version %d, but this version of Taffrail reads only up to %d",
+                        FeatureLevel.MAX + 1, FeatureLevel.MAX)
                 .hasMessageContaining("Nothing was changed");
     }
 

@@ -9,6 +9,7 @@ import io.taffrail.api.v1.ClusterHealth;
 import io.taffrail.api.v1.FinalizeFeatureLevelRequest;
 import io.taffrail.cli.Cli;
 import io.taffrail.cli.fake.FakeAdminCluster;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -63,7 +64,8 @@ class ClusterCommandsTest {
     void finalizesAnUpgrade() throws IOException {
         assertThat(run("cluster", "describe").out())
                 .contains(
-                        "feature level 1\nfeature level 3 is possible when all nodes are upgraded");
+                        "feature level 1\nfeature level %d is possible when all nodes are upgraded"
+                                .formatted(FeatureLevel.MAX));
         assertThat(run("cluster", "finalize", "--dry-run").err())
                 .isEqualTo("dry run: all nodes support feature level 2\n");
         assertThat(run("cluster", "finalize").err())

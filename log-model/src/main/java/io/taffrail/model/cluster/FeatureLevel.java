@@ -56,7 +56,7 @@ public final class FeatureLevel {
     public static final int GROUP_LEASES = 3;
 
     /** Highest level that this software supports. */
-    public static final int MAX = 3;
+    public static final int MAX = 4;
 
     private FeatureLevel() {}
 }
