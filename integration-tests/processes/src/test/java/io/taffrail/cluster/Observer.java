@@ -3,6 +3,8 @@ package io.taffrail.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.BrokerSummary;
@@ -24,16 +26,26 @@ import java.util.function.Predicate;
  */
 final class Observer implements AutoCloseable {
     private final ClusterProcesses cluster;
+    private final Credentials credentials;
     private final Map<Integer, TaffrailClient> clients = new HashMap<>();
 
     Observer(ClusterProcesses cluster) {
+        this(cluster, Credentials.NONE);
+    }
+
+    Observer(ClusterProcesses cluster, Credentials credentials) {
         this.cluster = cluster;
+        this.credentials = credentials;
     }
 
     /** Returns a client that connects through this broker. */
     TaffrailClient through(int broker) {
         return clients.computeIfAbsent(
-                broker, id -> TaffrailClient.connect(cluster.node(id).api().toString()));
+                broker,
+                id ->
+                        TaffrailClient.connect(
+                                ClientSettings.of(cluster.node(id).api().toString())
+                                        .withCredentials(credentials)));
     }
 
     /** Returns the topic's description from this broker. */

@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 
@@ -58,16 +59,23 @@ public final class SecuredNode implements AutoCloseable {
     /** Starts the node, and waits until its broker is active. */
     public static SecuredNode start(Path folder, List<String> jvmOptions, String... sets)
             throws Exception {
-        return new SecuredNode(folder, jvmOptions, List.of(sets));
+        return new SecuredNode(folder, all -> NodeProcess.prepare(folder, jvmOptions, all), sets);
     }
 
-    private SecuredNode(Path folder, List<String> jvmOptions, List<String> more) throws Exception {
+    /** Starts the node that {@code prepare} returns for the settings of security. */
+    public static SecuredNode start(Path folder, Function<List<String>, NodeProcess> prepare)
+            throws Exception {
+        return new SecuredNode(folder, prepare);
+    }
+
+    private SecuredNode(Path folder, Function<List<String>, NodeProcess> prepare, String... more)
+            throws Exception {
         this.folder = folder;
         authority = DevAuthority.create(folder);
         own = authority.issueNode("node");
         administrator = authority.issueClient("admin");
         signing = new ECKeyGenerator(Curve.P_256).keyID("first").generate();
-        List<String> sets = new ArrayList<>(more);
+        List<String> sets = new ArrayList<>(List.of(more));
         sets.addAll(
                 List.of(
                         "tls.certificate=" + own.tlsCert().orElseThrow(),
@@ -82,7 +90,7 @@ public final class SecuredNode implements AutoCloseable {
                                 + Files.writeString(
                                         folder.resolve("keys.json"),
                                         new JWKSet(signing).toString())));
-        process = NodeProcess.prepare(folder, jvmOptions, sets);
+        process = prepare.apply(sets);
         process.launch();
         process.awaitServing();
         client = client(administrator);
