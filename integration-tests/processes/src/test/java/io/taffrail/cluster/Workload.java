@@ -2,6 +2,7 @@
 package io.taffrail.cluster;
 
 import io.taffrail.client.ClientSettings;
+import io.taffrail.client.Credentials;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailClient;
@@ -16,6 +17,7 @@ import io.taffrail.workload.History.Place;
 import io.taffrail.workload.HistoryChecker;
 import io.taffrail.workload.NumberedLoad;
 import io.taffrail.workload.SteadyReader;
+import io.taffrail.workload.TransactionLoad;
 import io.taffrail.workload.WholeLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,6 +44,7 @@ final class Workload implements AutoCloseable {
     private final List<NumberedLoad> loads = new ArrayList<>();
     private final List<SteadyReader> readers = new ArrayList<>();
     private final List<GroupReader> members = new ArrayList<>();
+    private final List<TransactionLoad> writers = new ArrayList<>();
 
     private Workload(
             IntFunction<Path> data,
@@ -81,6 +84,16 @@ final class Workload implements AutoCloseable {
                 ProducerSettings.defaults());
     }
 
+    /** Creates the topic and starts all clients with credentials. They send many records. */
+    static Workload begin(ClusterProcesses cluster, NewTopic topic, Credentials credentials) {
+        return new Workload(
+                id -> cluster.node(id).data(),
+                topic,
+                MANY,
+                ClientSettings.of(cluster.bootstrap()).withCredentials(credentials),
+                ProducerSettings.defaults());
+    }
+
     /** Creates the topic and starts all clients, which fail if a retry takes longer than a time. */
     static Workload beginImpatient(ClusterProcesses cluster, NewTopic topic, Duration patience) {
         return new Workload(
@@ -98,6 +111,16 @@ final class Workload implements AutoCloseable {
         members.add(new GroupReader(client, name(), "staying", history, Long.MAX_VALUE));
         members.add(new GroupReader(client, name(), "returning", history, 100));
         members.forEach(GroupReader::start);
+        return this;
+    }
+
+    /** Creates another topic, and starts a writer that commits and aborts transactions in it. */
+    Workload withTransactions(NewTopic other) {
+        TransactionLoad writer =
+                new TransactionLoad(
+                        client, TaffrailClient.await(client.admin().createTopic(other)));
+        writers.add(writer);
+        writer.start();
         return this;
     }
 
@@ -125,6 +148,9 @@ final class Workload implements AutoCloseable {
                             + "; failures: "
                             + failures());
         }
+        for (TransactionLoad writer : writers) {
+            writer.awaitProgress();
+        }
     }
 
     /** Returns the errors of all records that producers failed to send. */
@@ -142,6 +168,9 @@ final class Workload implements AutoCloseable {
         history.healed();
         boolean stuck = !goesOn();
         loads.forEach(NumberedLoad::close);
+        for (TransactionLoad writer : writers) {
+            writer.stopAndCheck();
+        }
         long stored = WholeLog.read(client, name(), partitions(), history);
         for (SteadyReader reader : readers) {
             stuck |= !reader.readsWithin(TO_ARRIVE, stored);
@@ -203,6 +232,7 @@ final class Workload implements AutoCloseable {
         loads.forEach(NumberedLoad::close);
         readers.forEach(SteadyReader::close);
         try (client) {
+            writers.forEach(TransactionLoad::close);
             members.forEach(GroupReader::close);
         }
     }
