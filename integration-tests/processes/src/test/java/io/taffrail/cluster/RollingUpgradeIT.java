@@ -3,13 +3,14 @@ package io.taffrail.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.client.Credentials;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -18,16 +19,17 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Replaces each released build by this one, node by node, in a cluster with active clients. Before
- * the upgrade is finalized, the way back is open.
+ * Replaces a released build by this one, node by node, in a cluster with active clients. Before the
+ * upgrade is finalized, the way back is open.
  */
 @Timeout(1800) // the first run compiles the released build
+@Tag("upgrade")
 @Tag("soak")
 @ParameterizedClass
-@EnumSource(Release.class)
+@MethodSource("io.taffrail.node.Release#toRun")
 class RollingUpgradeIT {
     private static final int NODES = 3;
     private static final int LAST = NODES - 1;
@@ -39,14 +41,21 @@ class RollingUpgradeIT {
 
     @BeforeEach
     void compile() throws Exception {
-        released = ReleasedBuild.orSkip(release).java();
+        released = ReleasedBuild.of(release).java();
     }
 
     @Test
     void anUpgradeAndTheWayBackLoseRepeatAndReorderNothing() throws Exception {
-        try (ClusterProcesses cluster = startReleased();
-                Observer observer = new Observer(cluster);
-                Workload workload = work(cluster)) {
+        ClusterOptions options = ClusterOptions.combined(NODES);
+        Credentials client = Credentials.NONE;
+        if (release.hasGroupsAndRules()) {
+            DevAuthority authority = DevAuthority.create(folder);
+            options = withTls(options, authority.issueNode("node"));
+            client = authority.issueClient("admin");
+        }
+        try (ClusterProcesses cluster = startReleased(options);
+                Observer observer = new Observer(cluster, client);
+                Workload workload = work(cluster, client)) {
             for (ClusterNode node : cluster.nodes()) {
                 replace(node, cluster, observer, workload, NodeProcess.presentProgram());
             }
@@ -60,9 +69,9 @@ class RollingUpgradeIT {
 
     @Test
     void anUpgradeIsFinalizedOnceAllNodesTakePart() throws Exception {
-        try (ClusterProcesses cluster = startReleased();
+        try (ClusterProcesses cluster = startReleased(ClusterOptions.combined(NODES));
                 Observer observer = new Observer(cluster);
-                Workload workload = work(cluster)) {
+                Workload workload = work(cluster, Credentials.NONE)) {
             for (ClusterNode node : cluster.nodes()) {
                 if (node.id() == LAST) {
                     refusesToFinalizeBeside(node, cluster);
@@ -96,15 +105,25 @@ class RollingUpgradeIT {
         }
     }
 
-    private ClusterProcesses startReleased() throws IOException {
-        return ClusterProcesses.start(
-                folder, ClusterOptions.combined(NODES), node -> node.use(released));
+    private static ClusterOptions withTls(ClusterOptions options, Credentials node) {
+        return options.with(
+                "tls.ca=" + node.tlsCa().orElseThrow(),
+                "tls.certificate=" + node.tlsCert().orElseThrow(),
+                "tls.key=" + node.tlsKey().orElseThrow(),
+                "security.nodes=cert:node",
+                "security.administrators=cert:admin");
     }
 
-    private Workload work(ClusterProcesses cluster) throws Exception {
+    private ClusterProcesses startReleased(ClusterOptions options) throws IOException {
+        return ClusterProcesses.start(folder, options, node -> node.use(released));
+    }
+
+    private Workload work(ClusterProcesses cluster, Credentials client) {
         Workload workload =
-                Workload.begin(
-                        cluster, FaultyCluster.topic("orders", NODES, 0), Duration.ofMillis(4));
+                Workload.begin(cluster, FaultyCluster.topic("orders", NODES, 0), client);
+        if (release.hasTransactions()) {
+            workload = workload.withTransactions(FaultyCluster.topic("invoices", NODES, 0));
+        }
         return release.hasGroupsAndRules() ? workload.withGroup() : workload;
     }
 

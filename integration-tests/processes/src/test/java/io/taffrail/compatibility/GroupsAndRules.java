@@ -21,6 +21,7 @@ import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
 import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Release;
 import io.taffrail.node.load.NodeChannel;
 import java.time.Duration;
 import java.util.List;
@@ -34,17 +35,21 @@ final class GroupsAndRules {
     private static final List<String> ROUNDS = List.of("early", "late");
     private static final String TOPIC = ReleasedData.PLAIN;
 
-    /** Group id that the released builds accept, and that must stay usable. */
-    private static final String ODD = "odd\tid ";
-
     private GroupsAndRules() {}
 
-    private static List<AccessRule> rules(String round) {
+    /** Returns an odd group id that the release accepts, and that must stay usable. */
+    private static String odd(Release release) {
+        return release == Release.SECOND ? "odd\tid " : "odd id/ü ";
+    }
+
+    private static List<AccessRule> rules(Release release, String round) {
+        // Only the second release accepts a rule that nothing can match. It must stay readable.
+        String written = release == Release.SECOND ? "topic:cannot,match" : "topic:other";
         return List.of(
                 AccessRule.parse("token:" + round, "read", "topic:" + TOPIC),
                 AccessRule.parse("token:" + round, "read", "group:read-*"),
                 AccessRule.parse("cert:" + round + "*", "admin", "cluster"),
-                AccessRule.parse("cert:" + round, "write", "topic:cannot,match"));
+                AccessRule.parse("cert:" + round, "write", written));
     }
 
     private static Quota quota(String round) {
@@ -52,20 +57,21 @@ final class GroupsAndRules {
     }
 
     /** Writes round 0 or 1. */
-    static void write(NodeProcess node, int number) {
+    static void write(Release release, NodeProcess node, int number) {
         String round = ROUNDS.get(number);
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
             Admin admin = client.admin();
             await(
                     admin.alterAccess(
-                            new AccessChange(rules(round), List.of(), List.of(quota(round)))));
+                            new AccessChange(
+                                    rules(release, round), List.of(), List.of(quota(round)))));
             for (String kind : List.of("read-", "reset-", "deleted-")) {
                 assertThat(processOne(client, kind + round)).isZero();
             }
             await(admin.resetGroup(GroupReset.to("reset-" + round, StartFrom.offset(5))));
             await(admin.deleteGroup("deleted-" + round));
         }
-        commit(node, ODD + round, 7);
+        commit(node, odd(release) + round, 7);
     }
 
     private static void commit(NodeProcess node, String group, long offset) {
@@ -82,28 +88,33 @@ final class GroupsAndRules {
     }
 
     /** Checks that the node has all that was written, and nothing else. */
-    static void check(Admin admin) {
+    static void check(Release release, Admin admin) {
         AccessPolicy policy = await(admin.describeAccess());
         assertThat(policy.rules())
                 .containsExactlyInAnyOrderElementsOf(
-                        ROUNDS.stream().flatMap(round -> rules(round).stream()).toList());
+                        ROUNDS.stream().flatMap(round -> rules(release, round).stream()).toList());
         assertThat(policy.quotas())
                 .containsExactlyElementsOf(ROUNDS.stream().map(GroupsAndRules::quota).toList());
         for (String round : ROUNDS) {
             assertThat(
-                            Stream.of("read-", "reset-", ODD)
+                            Stream.of("read-", "reset-", odd(release))
                                     .map(kind -> progress(admin, kind + round).offset()))
                     .containsExactly(1L, 5L, 7L);
-            assertThat(progress(admin, ODD + round).metadata()).isEqualTo("note");
+            assertThat(progress(admin, odd(release) + round).metadata()).isEqualTo("note");
         }
-        assertThat(await(admin.listGroups(""))).hasSize(6);
+        assertThat(await(admin.listGroups("")))
+                .filteredOn(
+                        group ->
+                                !List.of(KafkaGroup.ID, RecordedTransactions.TOPIC)
+                                        .contains(group.groupId()))
+                .hasSize(6);
     }
 
     /** Checks that members continue at the stored positions. */
-    static void continueReading(TaffrailClient client) {
+    static void continueReading(Release release, TaffrailClient client) {
         assertThat(processOne(client, "reset-early")).isEqualTo(5);
-        assertThat(processOne(client, ODD + "late")).isEqualTo(7);
-        assertThat(progress(client.admin(), ODD + "late").offset()).isEqualTo(8);
+        assertThat(processOne(client, odd(release) + "late")).isEqualTo(7);
+        assertThat(progress(client.admin(), odd(release) + "late").offset()).isEqualTo(8);
     }
 
     private static GroupProgress progress(Admin admin, String group) {

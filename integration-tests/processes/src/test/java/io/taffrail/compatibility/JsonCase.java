@@ -16,8 +16,7 @@ import java.util.stream.Stream;
  * @param answers of the server, each {@code METHOD MESSAGE}; empty for a real node
  */
 record JsonCase(String title, List<String> arguments, Set<String> unstable, List<String> answers) {
-    private static final Path FILE =
-            Path.of("src", "test", "resources", "released", "json-commands.txt");
+    static final Path FILE = Path.of("src", "test", "resources", "released", "json-commands.txt");
 
     /** Returns all cases, in the order in which they must run. */
     static List<JsonCase> all() throws IOException {

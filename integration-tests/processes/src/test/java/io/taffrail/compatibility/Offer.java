@@ -9,17 +9,23 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.workload.Deadline;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.net.Socket;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Names that a build offers to its users, each as one line of text. */
 final class Offer {
@@ -107,6 +113,27 @@ final class Offer {
         return answers;
     }
 
+    /** Returns each version of each request that a gateway names in its answer to ApiVersions. */
+    static SortedSet<String> kafkaRequests(HostPort gateway) throws IOException {
+        try (Socket socket = new Socket(gateway.host(), gateway.port())) {
+            socket.setSoTimeout(60_000);
+            // Size, key 18, version 0, correlation id, empty client id.
+            socket.getOutputStream()
+                    .write(
+                            HexFormat.of()
+                                    .parseHex("0000000a" + "0012" + "0000" + "00000001" + "0000"));
+            DataInputStream answer = new DataInputStream(socket.getInputStream());
+            answer.skipNBytes(10); // size, correlation id, error code
+            SortedSet<String> requests = new TreeSet<>();
+            for (int left = answer.readInt(); left > 0; left--) {
+                String name = ApiKeys.forId(answer.readShort()).name;
+                IntStream.rangeClosed(answer.readShort(), answer.readShort())
+                        .forEach(version -> requests.add(name + " " + version));
+            }
+            return requests;
+        }
+    }
+
     /** Returns the arguments of a command line in {@code exit-codes.txt}. */
     static String[] arguments(String line) {
         return Pattern.compile(" ").splitAsStream(line).skip(1).toArray(String[]::new);
@@ -119,6 +146,23 @@ final class Offer {
 
     /** Stores and reads a record, so that the node has all of its metrics. */
     static void use(NodeProcess node, String topic, Release release) throws Exception {
+        storeAndRead(node, topic, release);
+        if (release.hasGroupsAndRules()) {
+            Deadline.await(
+                    "the group has metrics",
+                    () ->
+                            node.get("/metrics")
+                                    .body()
+                                    .lines()
+                                    .anyMatch(
+                                            line ->
+                                                    line.startsWith("taffrail_group_lag")
+                                                            && line.contains(topic)));
+        }
+    }
+
+    /** Creates a topic with a record, and a group of the same name if the release has groups. */
+    static void storeAndRead(NodeProcess node, String topic, Release release) {
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
                 Producer producer = client.newProducer();
                 Consumer consumer = client.newConsumer()) {
@@ -132,16 +176,6 @@ final class Offer {
                 try (GroupConsumer member = client.newGroupConsumer(topic, List.of(topic))) {
                     member.commit(member.poll(Duration.ofSeconds(60)).get(0));
                 }
-                Deadline.await(
-                        "the group has metrics",
-                        () ->
-                                node.get("/metrics")
-                                        .body()
-                                        .lines()
-                                        .anyMatch(
-                                                line ->
-                                                        line.startsWith("taffrail_group_lag")
-                                                                && line.contains(topic)));
             }
         }
     }

@@ -11,19 +11,18 @@ import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
 import io.taffrail.node.StubTransactions;
 import java.io.IOException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,19 +30,19 @@ import org.junit.jupiter.params.AfterParameterizedClassInvocation;
 import org.junit.jupiter.params.BeforeParameterizedClassInvocation;
 import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Checks that the lists in {@link ReleasedNames} and {@link ReleasedJson} are those of the released
  * builds. {@code -Dreleased.write=true} writes those of the latest one.
  */
+@Tag("upgrade")
 @Tag("soak")
 @Timeout(1800) // the first run compiles the released build
 @ParameterizedClass
-@EnumSource(Release.class)
+@MethodSource("io.taffrail.node.Release#toRun")
+@TestMethodOrder(OrderAnnotation.class)
 class ReleasedBuildIT {
-    private static final boolean WRITE = Boolean.getBoolean("released.write");
-
     @TempDir private static Path folder;
     private static ReleasedBuild released;
     private static NodeProcess node;
@@ -52,7 +51,7 @@ class ReleasedBuildIT {
 
     @BeforeParameterizedClassInvocation
     static void start(Release release) throws Exception {
-        released = ReleasedBuild.orSkip(release);
+        released = ReleasedBuild.of(release);
         node =
                 NodeProcess.prepare(
                         Files.createDirectory(folder.resolve(release.name())),
@@ -69,28 +68,21 @@ class ReleasedBuildIT {
     }
 
     private void compare(ReleasedNames names, SortedSet<String> offered) throws IOException {
-        if (WRITE && release == Release.latest()) {
-            names.write(release, offered);
-        }
-        assertThat(names.read(release)).isEqualTo(offered);
+        names.requireRecorded(release, offered);
     }
 
     @Test
     void hasTheListedClasses() throws Exception {
-        List<URL> urls = new ArrayList<>();
-        for (String entry : PublicClasses.entries(released.classPath())) {
-            urls.add(Path.of(entry).toUri().toURL());
-        }
-        try (URLClassLoader classes =
-                new URLClassLoader(
-                        urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
-            compare(
-                    ReleasedNames.CLASSES,
-                    PublicClasses.signatures(classes, released.classPath(), Offer.PACKAGES));
-        }
+        compare(
+                ReleasedNames.CLASSES,
+                PublicClasses.signatures(
+                        ReleasedClasses.of(released).loader(),
+                        released.classPath(),
+                        Offer.PACKAGES));
     }
 
     @Test
+    @Order(1) // the JSON cases depend on this list
     void hasTheListedOptions() throws Exception {
         compare(ReleasedNames.OPTIONS, Offer.options(released.run(node.api(), "completion").out()));
     }
@@ -121,6 +113,32 @@ class ReleasedBuildIT {
         compare(ReleasedNames.METRICS, Offer.metrics(node));
     }
 
+    @Test
+    void hasTheListedValuesOfTheChart() throws Exception {
+        assumeTrue(ReleasedNames.CHART.existIn(release));
+        compare(ReleasedNames.CHART, ChartValues.of(released.read(ChartValues.SCHEMA)));
+    }
+
+    /** Has its own node, because the requests would add metrics to the other one. */
+    @Test
+    void hasTheListedRequestsOfConsoleAndGateway(@TempDir Path other) throws Exception {
+        assumeTrue(ReleasedNames.CONSOLE.existIn(release));
+        try (NodeProcess own = NodeProcess.prepare(other, "disk.reserve.bytes=0")) {
+            own.use(released.java());
+            own.start();
+            try (ReleasedServer console = ReleasedServer.start(released, "console", own);
+                    ReleasedServer gateway = ReleasedServer.start(released, "kafka-gateway", own)) {
+                compare(
+                        ReleasedNames.CONSOLE,
+                        ConsoleRoutes.answers(
+                                console.address(), own, ReleasedNames.CONSOLE.read(release)));
+                compare(
+                        ReleasedNames.GATEWAY,
+                        Offer.kafkaRequests(HostPort.parse(gateway.address())));
+            }
+        }
+    }
+
     /** Has its own node, because the commands would add metrics to the other one. */
     @Test
     void printsTheRecordedJson(@TempDir Path other) throws Exception {
@@ -130,9 +148,12 @@ class ReleasedBuildIT {
             own.start();
             printed =
                     ReleasedJson.run(
-                            ReleasedJson.cases(release), released::runForStdout, own.api(), other);
+                            ReleasedJson.cases(release),
+                            ReleasedClasses.of(released),
+                            own.api(),
+                            other);
         }
-        if (WRITE) { // for older releases too, because a new case needs their output
+        if (ReleasedNames.WRITE) { // for older releases too, because a new case needs their output
             ReleasedJson.write(release, printed);
         }
         assertThat(ReleasedJson.read(release)).isEqualTo(printed);
@@ -194,7 +215,7 @@ class ReleasedBuildIT {
     @EnabledIfSystemProperty(named = "released.write", matches = "true")
     void writesTheDataDirectory(@TempDir Path other) throws Exception {
         assumeTrue(release == Release.latest());
-        ReleasedData.make(release, other, released.java());
+        ReleasedData.make(release, other, released);
         assertThat(ReleasedData.expectedRecords(release)).isNotEmpty();
     }
 }

@@ -2,6 +2,7 @@
 package io.taffrail.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.AppendRequest;
@@ -21,25 +22,30 @@ import io.taffrail.client.admin.NewTopic;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
+import io.taffrail.node.ReleasedBuild;
 import io.taffrail.node.load.NodeChannel;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.stream.Stream;
 
 /**
  * Data directory that a node of a released build wrote, with a list of its records. The node had
- * three topics, an idempotent producer and, since the second release, {@link GroupsAndRules}. It
- * was stopped once, and killed at the end.
+ * three topics, an idempotent producer and, since the second release, {@link GroupsAndRules}. Since
+ * the third, it also had {@link RecordedTransactions} and a {@link KafkaGroup}. It was stopped
+ * once, and killed at the end.
  */
 final class ReleasedData {
     /** Settings without which a node would change the logs during a test. */
-    static final List<String> SETTINGS =
+    private static final List<String> SETTINGS =
             List.of(
                     "disk.reserve.bytes=0",
                     "compaction.interval.ms=3600000",
@@ -48,6 +54,7 @@ final class ReleasedData {
     private static final String FILES = "data-files.txt";
     private static final String RECORDS = "data-records.txt";
     private static final String PRODUCER = "data-producer.txt";
+    private static final String TIME = "data-time.txt";
 
     static final String PLAIN = "plain";
     private static final String COMPACTED = "compacted";
@@ -104,7 +111,7 @@ final class ReleasedData {
     }
 
     /** Makes the data directory again. */
-    static void make(Release release, Path folder, List<String> released) throws Exception {
+    static void make(Release release, Path folder, ReleasedBuild released) throws Exception {
         NodeProcess first = node(folder, released, "compaction.interval.ms=100");
         IdempotentProducer producer;
         try (first) {
@@ -119,23 +126,71 @@ final class ReleasedData {
             producer = fill(first, producer);
             Deadline.await(
                     "a record is compacted", () -> records(first, COMPACTED).size() < EACH_TIME);
-            GroupsAndRules.write(first, 0);
+            GroupsAndRules.write(release, first, 0);
+            RecordedTransactions.write(first, "early");
             first.terminate();
         }
         NodeProcess second = node(folder, released, SETTINGS.get(1));
         try (second) {
             fill(second, producer).write(release);
-            GroupsAndRules.write(second, 1);
+            GroupsAndRules.write(release, second, 1);
             Files.write(release.recorded(RECORDS), records(second));
-            second.kill();
+            try (ReleasedServer gateway = ReleasedServer.start(released, "kafka-gateway", second)) {
+                assertThat(KafkaGroup.processOne(gateway.address())).isZero();
+            }
+            RecordedTransactions.write(second, "late");
+            writeAndCutPower(second);
         }
-        Files.write(release.recorded(FILES), DirectoryListing.of(folder.resolve("data")));
+        Files.write(release.recorded(FILES), DirectoryListing.of(second.data()));
+        Files.writeString(release.recorded(TIME), Instant.now() + "\n");
+        try (second) { // the released build must recover this state too
+            second.start();
+            RecordedTransactions.check(second);
+        }
     }
 
-    private static NodeProcess node(Path folder, List<String> program, String setting)
+    /**
+     * Writes small appends, for which the node forces only the journal. Then kills the node, and
+     * takes these appends out of the logs' files, as a power cut does.
+     */
+    private static void writeAndCutPower(NodeProcess node) throws Exception {
+        Path logs = node.data().resolve("logs");
+        List<String> before = DirectoryListing.of(logs);
+        RecordedTransactions.write(node, "journaled");
+        RecordedTransactions.leaveOpen(node);
+        node.kill();
+        DirectoryListing.restore(before, logs);
+    }
+
+    /**
+     * Returns a node of this build for the data that was unpacked to {@code folder/data}. Its clock
+     * starts at the end of the recording, so that the data never ages.
+     */
+    static NodeProcess prepareNode(Release release, Path folder, List<String> more) {
+        NodeProcess node =
+                NodeProcess.prepare(
+                        folder,
+                        Stream.concat(SETTINGS.stream(), more.stream()).toArray(String[]::new));
+        try {
+            node.use(
+                    BackdatedNode.program(
+                            Instant.parse(Files.readString(release.recorded(TIME)).strip())));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return node;
+    }
+
+    private static NodeProcess node(Path folder, ReleasedBuild released, String setting)
             throws IOException {
-        NodeProcess node = NodeProcess.prepare(folder, SETTINGS.get(0), SETTINGS.get(2), setting);
-        node.use(program);
+        NodeProcess node =
+                NodeProcess.prepare(
+                        folder,
+                        SETTINGS.get(0),
+                        SETTINGS.get(2),
+                        "checkpoint.interval.ms=3600000",
+                        setting);
+        node.use(released.java());
         node.start();
         return node;
     }
@@ -145,10 +200,12 @@ final class ReleasedData {
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
             TaffrailClient.await(
                     client.admin().createTopic(NewTopic.named(PLAIN).withConfigs(small)));
-            TaffrailClient.await(
-                    client.admin()
-                            .createTopic(
-                                    NewTopic.named(COMPRESSED).withConfig("retention.ms", "-1")));
+            for (String topic : List.of(COMPRESSED, RecordedTransactions.TOPIC)) {
+                TaffrailClient.await(
+                        client.admin()
+                                .createTopic(
+                                        NewTopic.named(topic).withConfig("retention.ms", "-1")));
+            }
             Map<String, String> compacted =
                     Map.of("segment.bytes", "1024", "cleanup.policy", "compact");
             TaffrailClient.await(

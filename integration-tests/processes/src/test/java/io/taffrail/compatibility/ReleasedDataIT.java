@@ -8,12 +8,16 @@ import io.taffrail.api.v1.RecordPlace;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.compatibility.ReleasedData.IdempotentProducer;
+import io.taffrail.kafka.GatewaySettings;
+import io.taffrail.kafka.GatewaySettings.ClusterFiles;
+import io.taffrail.kafka.KafkaGateway;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.security.SecuredNode;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Test;
+import java.util.List;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -27,8 +31,8 @@ class ReleasedDataIT {
     void opensWholeAndTakesNewRecords(Release release) throws Exception {
         ReleasedData.unpack(release, folder.resolve("data"));
         IdempotentProducer producer = IdempotentProducer.read(release);
-        try (NodeProcess node =
-                NodeProcess.start(folder, ReleasedData.SETTINGS.toArray(String[]::new))) {
+        try (NodeProcess node = ReleasedData.prepareNode(release, folder, List.of())) {
+            node.start();
             assertThat(ReleasedData.records(node)).isEqualTo(ReleasedData.expectedRecords(release));
             RecordPlace repeated = producer.send(node, producer.next() - 1);
             assertThat(repeated.getDuplicate()).as("the node knows the producer").isTrue();
@@ -37,28 +41,63 @@ class ReleasedDataIT {
             assertThat(added.getDuplicate()).isFalse();
             assertThat(added.getOffset()).isEqualTo(producer.next());
             try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
-                finalizeUpgrade(client.admin(), release);
+                if (release.hasTransactions()) {
+                    finalizeWithTransactionsAndKafkaGroup(node, client.admin(), release);
+                } else {
+                    finalizeUpgrade(client.admin(), release);
+                }
             }
+            assertThat(ReleasedData.records(node))
+                    .containsSubsequence(ReleasedData.expectedRecords(release));
             assertThat(producer.send(node, producer.next()).getDuplicate()).isTrue();
         }
     }
 
-    @Test
-    void keepsGroupsRulesAndQuotasAndEnforcesTheRules() throws Exception {
-        ReleasedData.unpack(Release.SECOND, folder.resolve("data"));
+    private static void finalizeWithTransactionsAndKafkaGroup(
+            NodeProcess node, Admin admin, Release release) throws Exception {
+        try (KafkaGateway gateway =
+                KafkaGateway.start(
+                        GatewaySettings.onLoopback(List.of(node.api()), ClusterFiles.NONE, 0))) {
+            String address = gateway.address().toString();
+            RecordedTransactions.check(node);
+            KafkaGroup.requireCommitted(address, 1);
+
+            finalizeUpgrade(admin, release);
+
+            RecordedTransactions.check(node);
+            RecordedTransactions.commitOpen(node);
+            RecordedTransactions.check(node, RecordedTransactions.OPEN);
+            assertThat(KafkaGroup.processOne(address)).isEqualTo(1);
+            KafkaGroup.requireCommitted(address, 2);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "THIRD")
+    void theSegmentsLackAcknowledgedRecordsWithoutTheJournal(Release release) throws Exception {
+        ReleasedData.unpack(release, folder);
+        Files.delete(folder.resolve("journal"));
+        Path log = ReleasedJson.log(folder, RecordedTransactions.TOPIC);
+
+        assertThat(ReleasedJsonIT.runHere(List.of("log", "cat", log.toString())).out().lines())
+                .containsExactlyElementsOf(RecordedTransactions.IN_SEGMENTS);
+    }
+
+    @ParameterizedTest
+    @EnumSource(from = "SECOND")
+    void keepsGroupsRulesAndQuotasAndEnforcesTheRules(Release release) throws Exception {
+        ReleasedData.unpack(release, folder.resolve("data"));
         try (SecuredNode node =
                 SecuredNode.start(
-                        folder,
-                        NodeProcess.SHORT_LIVED,
-                        ReleasedData.SETTINGS.toArray(String[]::new))) {
-            GroupsAndRules.check(node.admin());
+                        folder, sets -> ReleasedData.prepareNode(release, folder, sets))) {
+            GroupsAndRules.check(release, node.admin());
             TaffrailClient reader = node.client(node.token("early"));
             assertThat(GroupsAndRules.processOne(reader, "read-late")).isEqualTo(1);
             assertThatThrownBy(() -> GroupsAndRules.processOne(reader, "reset-late"))
                     .hasMessageContaining("lacks the permission");
-            finalizeUpgrade(node.admin(), Release.SECOND);
+            finalizeUpgrade(node.admin(), release);
             assertThat(GroupsAndRules.processOne(reader, "read-late")).isEqualTo(2);
-            GroupsAndRules.continueReading(node.client(node.administrator()));
+            GroupsAndRules.continueReading(release, node.client(node.administrator()));
         }
     }
 

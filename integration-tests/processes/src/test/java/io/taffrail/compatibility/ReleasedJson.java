@@ -32,7 +32,7 @@ final class ReleasedJson {
     static Map<String, JsonOutput> run(
             List<JsonCase> cases, Program program, HostPort node, Path folder)
             throws IOException, InterruptedException {
-        Map<String, Path> logs = logs(folder);
+        Map<String, Path> files = files(folder);
         Map<String, JsonOutput> outputs = new LinkedHashMap<>();
         try (FixedAnswers fixed = FixedAnswers.start()) {
             for (JsonCase each : cases) {
@@ -40,7 +40,7 @@ final class ReleasedJson {
                 fixed.give(each.answers().stream().map(a -> a.replace(ADDRESS, address)).toList());
                 List<String> arguments = new ArrayList<>(each.arguments());
                 arguments.replaceAll(
-                        word -> logs.containsKey(word) ? logs.get(word).toString() : word);
+                        word -> files.containsKey(word) ? files.get(word).toString() : word);
                 arguments.addAll(List.of("--bootstrap", address));
                 Outcome outcome = program.run(arguments);
                 String out = outcome.out().replace('"' + address + '"', '"' + ADDRESS + '"');
@@ -50,10 +50,11 @@ final class ReleasedJson {
         return outputs;
     }
 
-    /** Unpacks logs that every build can read, and returns them by their names in commands. */
-    private static Map<String, Path> logs(Path folder) throws IOException {
+    /** Unpacks data that every build can read, and returns files by their names in commands. */
+    private static Map<String, Path> files(Path folder) throws IOException {
         ReleasedData.unpack(Release.FIRST, folder.resolve("sound"));
         ReleasedData.unpack(Release.FIRST, folder.resolve("damaged"));
+        ReleasedData.unpack(Release.FIRST, folder.resolve("stopped"));
         Path damaged = log(folder.resolve("damaged"), "compacted");
         Path first = damaged.resolve("00000000000000000000.log");
         byte[] bytes = Files.readAllBytes(first);
@@ -61,12 +62,23 @@ final class ReleasedJson {
         Files.write(first, bytes);
         Files.delete(damaged.resolve("00000000000000000012.log"));
         return Map.of(
-                "{plain}", log(folder.resolve("sound"), "plain"),
-                "{compacted}", log(folder.resolve("sound"), "compacted"),
-                "{damaged}", damaged);
+                "{plain}",
+                log(folder.resolve("sound"), "plain"),
+                "{compacted}",
+                log(folder.resolve("sound"), "compacted"),
+                "{damaged}",
+                damaged,
+                "{new}",
+                folder.resolve("new"),
+                "{stopped}",
+                folder.resolve("stopped"),
+                "{report}",
+                JsonCase.FILE.resolveSibling("report.json"),
+                "{wanted}",
+                JsonCase.FILE.resolveSibling("wanted.yaml"));
     }
 
-    private static Path log(Path data, String topic) throws IOException {
+    static Path log(Path data, String topic) throws IOException {
         try (Stream<Path> logs = Files.list(data.resolve("logs"))) {
             return logs.filter(log -> log.getFileName().toString().startsWith(topic + "-"))
                     .findFirst()

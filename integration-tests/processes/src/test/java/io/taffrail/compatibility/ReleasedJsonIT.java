@@ -69,7 +69,7 @@ class ReleasedJsonIT {
         }
     }
 
-    private static Outcome runHere(List<String> arguments) {
+    static Outcome runHere(List<String> arguments) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         PrintStream err = new PrintStream(OutputStream.nullOutputStream(), false, UTF_8);
         int exitCode =

@@ -3,6 +3,12 @@ package io.taffrail.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.client.ClientSettings;
+import io.taffrail.console.Console;
+import io.taffrail.console.ConsoleSettings;
+import io.taffrail.kafka.GatewaySettings;
+import io.taffrail.kafka.GatewaySettings.ClusterFiles;
+import io.taffrail.kafka.KafkaGateway;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.SharedNode;
@@ -10,6 +16,7 @@ import io.taffrail.node.Taffrail;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -62,6 +69,32 @@ class ReleasedNamesIT {
     @Test
     void keepsRoutes(NodeProcess node) throws IOException {
         ReleasedNames.ROUTES.requireAllIn(Offer.routes(node, ReleasedNames.ROUTES.read()));
+    }
+
+    @Test
+    void keepsValuesOfTheChart() throws IOException {
+        ReleasedNames.CHART.requireAllIn(
+                ChartValues.of(Files.readString(Path.of("../..", ChartValues.SCHEMA))));
+    }
+
+    @Test
+    void keepsRoutesOfTheConsole(NodeProcess node) throws Exception {
+        ConsoleSettings settings =
+                ConsoleSettings.onLoopback(ClientSettings.of(node.api().toString()), 0);
+        try (Console console =
+                Console.start(settings, out -> record -> out.write(record.value()))) {
+            ReleasedNames.CONSOLE.requireAllIn(
+                    ConsoleRoutes.answers(console.url(), node, ReleasedNames.CONSOLE.read()));
+        }
+    }
+
+    @Test
+    void keepsRequestsOfTheGateway(NodeProcess node) throws IOException {
+        try (KafkaGateway gateway =
+                KafkaGateway.start(
+                        GatewaySettings.onLoopback(List.of(node.api()), ClusterFiles.NONE, 0))) {
+            ReleasedNames.GATEWAY.requireAllIn(Offer.kafkaRequests(gateway.address()));
+        }
     }
 
     @Test

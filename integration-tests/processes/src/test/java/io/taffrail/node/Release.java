@@ -3,11 +3,13 @@ package io.taffrail.node;
 
 import io.taffrail.model.cluster.FeatureLevel;
 import java.nio.file.Path;
+import java.util.List;
 
 /** Released builds, oldest first. The file {@code released-commit} names the last one. */
 public enum Release {
     FIRST("df2bdd5b4ccbadfd6064055b8df735fa9c74d6fe", 1),
-    SECOND("d6adb3ff05554ed580a4d2851f8ac2d29421fa03", 2);
+    SECOND("d6adb3ff05554ed580a4d2851f8ac2d29421fa03", 2),
+    THIRD("66d19261dc19916678dc93cc6e2251a5af66c088", 3);
 
     private final String commit;
     private final int featureLevel;
@@ -21,6 +23,11 @@ public enum Release {
         return values()[values().length - 1];
     }
 
+    /** Returns the releases whose programs the tests run: all in the soak, otherwise the latest. */
+    public static List<Release> toRun() {
+        return "soak".equals(System.getProperty("suite")) ? List.of(values()) : List.of(latest());
+    }
+
     public String commit() {
         return commit;
     }
@@ -29,9 +36,14 @@ public enum Release {
         return featureLevel;
     }
 
-    /** Returns whether the build has consumer groups, access rules and quotas. */
+    /** Returns whether the build has consumer groups, TLS, access rules and quotas. */
     public boolean hasGroupsAndRules() {
         return featureLevel >= FeatureLevel.GROUPS;
+    }
+
+    /** Returns whether the build has transactions, the journal and the Kafka gateway. */
+    public boolean hasTransactions() {
+        return featureLevel >= FeatureLevel.TRANSACTIONS;
     }
 
     /** Returns the path of a file that was recorded from this build. */

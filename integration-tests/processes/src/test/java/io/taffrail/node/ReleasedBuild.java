@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.taffrail.model.HostPort;
+import io.taffrail.testsupport.Prerequisites;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -29,23 +33,41 @@ public final class ReleasedBuild {
         this.home = home;
     }
 
-    /** Compiles the released build if necessary. Skips the test if its commit is not available. */
-    public static ReleasedBuild orSkip(Release release) throws IOException, InterruptedException {
-        String commit = release.commit();
-        Path home = cache().resolve("released-" + commit);
-        if (!Files.exists(home.resolve("pom.xml"))) {
-            assumeTrue(
-                    run(ROOT, "git", "cat-file", "-e", commit + "^{commit}").isEmpty(),
-                    "the released commit "
-                            + commit
-                            + " is not in this clone: run the test in a clone with the whole"
-                            + " history (git fetch --unshallow)");
-            Files.createDirectories(home.getParent());
-            // Forced, because git may still list a cache that was deleted.
-            require(run(ROOT, "git", "worktree", "add", "-f", "--detach", home.toString(), commit));
-        }
+    /** Compiles the released build if necessary. Its commit is one of the {@link Prerequisites}. */
+    public static ReleasedBuild of(Release release) throws IOException, InterruptedException {
+        Path home = sources(release);
         require(run(home, "bin/taffrail", "version")); // builds it if necessary
         return new ReleasedBuild(home);
+    }
+
+    /** Returns the source tree of a release, without compiling it. */
+    public static synchronized Path sources(Release release)
+            throws IOException, InterruptedException {
+        Path cache = Files.createDirectories(cache());
+        Path home = cache.resolve("released-" + release.commit());
+        try (FileChannel lock = FileChannel.open(cache.resolve("released.lock"), CREATE, WRITE)) {
+            var unused = lock.lock(); // until it is closed, because all checkouts share the cache
+            if (!Files.exists(home.resolve("pom.xml"))) {
+                extract(release.commit(), home);
+            }
+        }
+        return home;
+    }
+
+    /** Extracts into another folder first, so that an interruption leaves no partial tree. */
+    private static void extract(String commit, Path home) throws IOException, InterruptedException {
+        Prerequisites.require(
+                run(ROOT, "env", "git", "cat-file", "-e", commit + "^{commit}").isEmpty(),
+                "git does not find the released commit "
+                        + commit
+                        + ": use a clone with the whole history (git fetch --unshallow)");
+        Path unfinished = Path.of(home + ".unfinished");
+        require(run(ROOT, "rm", "-rf", unfinished.toString(), home.toString()));
+        Path archive = Files.createDirectory(unfinished).resolve("sources.tar");
+        require(run(ROOT, "git", "archive", "--output=" + archive, commit));
+        require(run(unfinished, "tar", "-xmf", archive.toString()));
+        Files.delete(archive);
+        Files.move(unfinished, home, StandardCopyOption.ATOMIC_MOVE);
     }
 
     private static Path cache() {
@@ -54,7 +76,7 @@ public final class ReleasedBuild {
                 configured == null || configured.isEmpty()
                         ? Path.of(System.getProperty("user.home"), ".cache")
                         : Path.of(configured);
-        return caches.resolve("taffrail");
+        return caches.resolve("taffrail").toAbsolutePath();
     }
 
     /** Returns the class path of the released program. */

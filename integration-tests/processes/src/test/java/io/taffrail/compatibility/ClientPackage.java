@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.compatibility;
+
+import io.taffrail.node.Command;
+import io.taffrail.node.polyglot.Python;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/** Client package of this tree or of a released one, which is used from a copy of its folder. */
+enum ClientPackage {
+    PYTHON(ReleasedNames.PYTHON, "py") {
+        @Override
+        void build(Path copy) throws IOException {
+            Python.ready();
+        }
+
+        @Override
+        Command command(Path copy, Path program) {
+            return Command.of(Python.INTERPRETER, "-B", program)
+                    .with("PYTHONPATH", copy.resolve("src").toString());
+        }
+    },
+    GO(ReleasedNames.GO, "go") {
+        @Override
+        void build(Path copy) {
+            Command.of("go", "mod", "download").in(copy).runToInstall();
+        }
+
+        @Override
+        Command command(Path copy, Path program) {
+            // The other tests have compiled the libraries with this flag.
+            return Command.of("go", "run", program).with("GOFLAGS", "-race");
+        }
+    },
+    NODE(ReleasedNames.NODE, "mjs") {
+        @Override
+        void build(Path copy) throws IOException {
+            Command.of("npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit")
+                    .in(copy)
+                    .runToInstall();
+            Command.of("npx", "tsc").in(copy).run().requireDone();
+        }
+
+        @Override
+        Command command(Path copy, Path program) {
+            return Command.of("node", program);
+        }
+    };
+
+    private final ReleasedNames released;
+    private final String extension;
+
+    ClientPackage(ReleasedNames released, String extension) {
+        this.released = released;
+        this.extension = extension;
+    }
+
+    abstract void build(Path copy) throws IOException;
+
+    abstract Command command(Path copy, Path program);
+
+    ReleasedNames released() {
+        return released;
+    }
+
+    /** Copies the package of a source tree into an empty folder, and builds it there. */
+    void install(Path tree, Path copy) throws IOException {
+        String script = "tar -c --exclude=node_modules --exclude=build . | tar -x -C \"$0\"";
+        Command.of("bash", "-o", "pipefail", "-c", script, copy)
+                .in(tree.resolve("clients").resolve(name().toLowerCase(Locale.ROOT)))
+                .run()
+                .requireDone();
+        build(copy);
+    }
+
+    /** Returns the public names of an installed package. */
+    SortedSet<String> names(Path copy) throws IOException {
+        String lister = Files.readString(Path.of("../conformance/names/names." + extension));
+        return new TreeSet<>(run(copy, lister).lines().toList());
+    }
+
+    /** Runs source code that uses an installed package, and returns its stdout. */
+    String run(Path copy, String code) throws IOException {
+        Path program = Files.writeString(copy.resolve("main." + extension), code);
+        Path output = copy.resolve("output.txt");
+        command(copy, program).in(copy).printingTo(output).run().requireDone();
+        return Files.readString(output);
+    }
+}
