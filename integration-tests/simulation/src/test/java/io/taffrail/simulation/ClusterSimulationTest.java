@@ -31,11 +31,13 @@ final class ClusterSimulationTest {
     }
 
     @Test
+    @Tag("seeds")
     void keepsWhatItAcknowledgedWithoutFsyncWhileOneMachineHasPower() {
         runSlice(3, MOST_SEEDS / 2, SimOptions.ROOMY.withFlush("os"), SimFault.sparingMemory());
     }
 
     @Test
+    @Tag("seeds")
     void keepsWhatItAcknowledgedWithOneReplica() {
         runSlice(3, MOST_SEEDS / 2, SimOptions.ALONE, SimFault.ofOneBroker());
     }
@@ -51,6 +53,7 @@ final class ClusterSimulationTest {
 
     /** I6: followers know better than a leader whose disk is not what it was. */
     @Test
+    @Tag("seeds")
     void keepsWhatItAcknowledgedWhenADiskIsSetBack() {
         runSlice(3, MOST_SEEDS / 2, SimOptions.USUAL, SimFault.withDisksSetBack());
     }

@@ -77,6 +77,7 @@ final class GroupSimulationTest {
     }
 
     @Test
+    @Tag("seeds")
     void slowMembersProgressThroughAgeingStreamsAndCuts() {
         progresses(Long.getLong("simulation.seed", 1L + BuildSlice.of(SEEDS)));
     }

@@ -48,6 +48,7 @@ final class PlantedBugsSimulationTest {
 
     /** Tests that the faults which are chosen for a bug do not fail a correct cluster. */
     @Test
+    @Tag("seeds")
     void oneChoiceOfFaultsIsHarmlessWithoutItsBug() {
         List<PlantedBug> bugs = withOwnFaults();
         isNotConvictedWithout(bugs.get(BuildSlice.of(bugs.size())));

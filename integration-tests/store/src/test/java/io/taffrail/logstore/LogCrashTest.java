@@ -76,6 +76,7 @@ class LogCrashTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag("seeds")
     void keepsWhatItAcknowledgedWhenRecoveryCrashesToo(CrashScript script) {
         long operations = CrashRun.operations(script);
         int distance = (int) (operations - 5) / RECOVERIES;
