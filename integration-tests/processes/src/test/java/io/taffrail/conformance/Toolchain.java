@@ -113,17 +113,21 @@ enum Toolchain {
             Command.of("go", "install", STATICCHECK)
                     .with("GOBIN", folder.toString())
                     .runToInstall();
+            // With -race, vet reuses the libraries that the tests compile.
             Path staticcheck = folder.resolve("staticcheck");
             Path adapter = ADAPTERS.resolve("adapter.go");
+            Path names = ADAPTERS.resolve("names/names.go");
             return List.of(
                     shell(
                             source(),
                             "diff /dev/null <(gofmt -d . '%s' '%s' 2>&1)"
                                     .formatted(ADAPTERS, BENCHMARKS)),
-                    Command.of("go", "vet", "./...").in(source()),
-                    Command.of("go", "vet", adapter).in(source()),
+                    Command.of("go", "vet", "-race", "./...").in(source()),
+                    Command.of("go", "vet", "-race", adapter).in(source()),
+                    Command.of("go", "vet", "-race", names).in(source()),
                     Command.of(staticcheck, "./...").in(source()),
                     Command.of(staticcheck, adapter).in(source()),
+                    Command.of(staticcheck, names).in(source()),
                     Command.of("go", "test", "-race", "-count=1", "./...").in(source()));
         }
     },
@@ -159,6 +163,7 @@ enum Toolchain {
         List<Command> checks(Path folder) throws IOException {
             Path copy = NodePackage.withTools();
             Files.copy(ADAPTERS.resolve("adapter.mjs"), copy.resolve("adapter.mjs"));
+            Files.copy(ADAPTERS.resolve("names/names.mjs"), copy.resolve("names.mjs"));
             Files.copy(BENCHMARKS.resolve("bench.mjs"), copy.resolve("bench.mjs"));
             Files.copy(ADAPTERS.resolve("kafka/kafkajs.mjs"), copy.resolve("kafkajs.mjs"));
             for (String script : List.of("live.js", "charts.js", "records.js")) {
