@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks {@code -o json} of the commands for which no released build has a recording. */
+/** Checks {@code -o json} of commands on a real node. */
 @ExtendWith(SharedNode.class)
 class JsonCommandsIT {
     private static final ObjectMapper JSON =
