@@ -553,7 +553,7 @@
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
             <!-- Without its database, jqwik tries the same values after a failure. -->
-            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} ${test.suite.argument} "-Djava.io.tmpdir=${test.tmpdir}" -Djqwik.database=</argLine>
+            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} ${test.suite.argument} "-Djava.io.tmpdir=${test.tmpdir}" -Djunit.jupiter.tempdir.cleanup.mode.default=ON_SUCCESS -Djqwik.database=</argLine>
             <forkCount>${test.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
             <!-- Commands in tests must not use the developer's cluster, profiles or credentials. -->

@@ -104,13 +104,18 @@ final class Observer implements AutoCloseable {
 
     /** Waits until every replica of a topic is in sync. */
     void awaitInSync(int broker, String topic) throws Exception {
-        Deadline.await(
-                "all replicas of " + topic + " are in sync",
-                () ->
-                        unlessItPasses(
-                                () ->
-                                        topic(broker, topic).partitions().stream()
-                                                .allMatch(Observer::isInSync)));
+        AtomicReference<List<PartitionDescription>> last = new AtomicReference<>();
+        boolean met =
+                Deadline.isMet(
+                        () ->
+                                unlessItPasses(
+                                        () -> {
+                                            last.set(topic(broker, topic).partitions());
+                                            return last.get().stream().allMatch(Observer::isInSync);
+                                        }));
+        assertThat(met)
+                .as("all replicas of %s are in sync; broker %d sees %s", topic, broker, last.get())
+                .isTrue();
     }
 
     private static boolean isInSync(PartitionDescription partition) {
