@@ -11,6 +11,7 @@ import io.taffrail.api.v1.DescribeAccessResponse;
 import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.security.SecurityConfig;
 import io.taffrail.model.access.AccessPolicy;
@@ -66,6 +67,7 @@ final class AccessMethods {
     }
 
     CompletableFuture<DescribeAccessResponse> describe() {
+        NoMetadata.refuse(view.image());
         return view.catchUp(CATCH_UP)
                 .thenApply(
                         image -> {
@@ -103,6 +105,7 @@ final class AccessMethods {
                                         AccessTranslator.toModel(request.getOperation()),
                                         kind,
                                         request.getResourceName()));
+        NoMetadata.refuse(view.image());
         return view.catchUp(CATCH_UP).thenApply(image -> decide(image.access(), principal, needed));
     }
 

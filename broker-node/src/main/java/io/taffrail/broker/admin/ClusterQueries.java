@@ -18,6 +18,7 @@ import io.taffrail.broker.forward.ForwardedCalls;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -55,6 +56,9 @@ final class ClusterQueries {
 
     CompletableFuture<DescribeClusterResponse> cluster(DescribeClusterRequest request) {
         MetadataImage image = view.image();
+        if (!request.getIncludeVerdict()) { // a verdict reports it as a problem
+            NoMetadata.refuse(image);
+        }
         DescribeClusterResponse.Builder response =
                 DescribeClusterResponse.newBuilder()
                         .setClusterId(view.clusterId())
@@ -133,6 +137,7 @@ final class ClusterQueries {
 
     CompletableFuture<DescribeBrokerResponse> broker(DescribeBrokerRequest request) {
         MetadataImage image = view.image();
+        NoMetadata.refuse(image);
         BrokerEntry broker =
                 image.broker(request.getBrokerId())
                         .orElseThrow(() -> BrokerDescriptions.notRegistered(request.getBrokerId()));

@@ -16,6 +16,7 @@ import io.taffrail.api.v1.ReassignmentResult;
 import io.taffrail.api.v1.ReassignmentStatus;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
@@ -152,6 +153,7 @@ final class ReassignmentMethods {
     CompletableFuture<ListReassignmentsResponse> list(ListReassignmentsRequest request) {
         Page page = Page.of(request.getPageSize(), request.getPageToken());
         MetadataImage image = view.image();
+        NoMetadata.refuse(image);
         List<Move> moves = moves(image, request.getTopic());
         List<Move> rest = page.after().map(token -> after(token, moves)).orElse(moves);
         List<Move> shown = rest.subList(0, Math.min(page.size(), rest.size()));

@@ -9,6 +9,7 @@ import io.taffrail.api.v1.PartitionDescription;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.TopicSummary;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.NamePattern;
@@ -47,6 +48,7 @@ final class TopicQueries {
     CompletableFuture<ListTopicsResponse> list(ListTopicsRequest request) {
         Page page = Page.of(request.getPageSize(), request.getPageToken());
         MetadataImage image = view.image();
+        NoMetadata.refuse(image);
         ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
         List<NamePattern> visible = CallRights.current().visible(ResourceKind.TOPIC);
         List<TopicImage> listed = new ArrayList<>();

@@ -93,7 +93,7 @@ final class GroupMethods {
     /** Asks all coordinators, because each knows only its own groups. */
     private CompletableFuture<ListGroupsResponse> list(ListGroupsRequest request) {
         Page page = Page.of(request.getPageSize(), request.getPageToken());
-        if (!topic.exists()) {
+        if (topic.isAbsent()) {
             return CompletableFuture.completedFuture(
                     ListGroupsResponse.newBuilder().setTopic(request.getTopic()).build());
         }

@@ -271,7 +271,7 @@ final class GroupRouter implements GroupAccess, WriterAccess {
     @Override
     public CompletableFuture<WriterResponse> ask(
             int partition, WriterRequest request, Optional<String> principal) {
-        if ((request.hasDescribe() || request.hasGroupsOf()) && !topic.exists()) {
+        if ((request.hasDescribe() || request.hasGroupsOf()) && topic.isAbsent()) {
             return CompletableFuture.completedFuture(WriterResponse.getDefaultInstance());
         }
         AskCoordinatorRequest question =
@@ -288,7 +288,7 @@ final class GroupRouter implements GroupAccess, WriterAccess {
      * Moves a group, which is created if it does not exist. Completes with its former positions.
      */
     CompletableFuture<PreviousPositions> setPositions(SetPositions change) {
-        if (change.getValidateOnly() && !topic.exists()) {
+        if (change.getValidateOnly() && topic.isAbsent()) {
             return CompletableFuture.completedFuture(PreviousPositions.getDefaultInstance());
         }
         AskCoordinatorRequest request =
@@ -309,7 +309,7 @@ final class GroupRouter implements GroupAccess, WriterAccess {
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }
-        if (!topic.exists()) {
+        if (topic.isAbsent()) {
             return CompletableFuture.failedFuture(
                     StatusTranslator.toException(GroupDescriptions.unknown(groupId)));
         }

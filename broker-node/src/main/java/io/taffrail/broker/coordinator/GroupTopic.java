@@ -12,6 +12,7 @@ import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
@@ -76,8 +77,18 @@ public final class GroupTopic {
         return new PartitionQuery(NAME, partition, Optional.empty(), leaderEpoch);
     }
 
+    /**
+     * Returns whether the cluster has no groups because it lacks the topic.
+     *
+     * @throws io.grpc.StatusRuntimeException if this broker has no metadata yet
+     */
+    boolean isAbsent() {
+        NoMetadata.refuse(cluster.image());
+        return !exists();
+    }
+
     /** Returns whether this broker knows the topic. */
-    boolean exists() {
+    private boolean exists() {
         return cluster.image().topic(NAME).isPresent();
     }
 

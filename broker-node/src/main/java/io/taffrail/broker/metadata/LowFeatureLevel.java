@@ -21,10 +21,7 @@ public final class LowFeatureLevel {
             return Optional.empty();
         }
         if (image.version().equals(MetadataImage.EMPTY.version())) {
-            return Optional.of(
-                    LogFailure.of(
-                            LogError.LEADER_UNKNOWN,
-                            "this broker is starting, and has no metadata yet"));
+            return Optional.of(NoMetadata.failure());
         }
         return Optional.of(
                 LogFailure.of(

@@ -15,10 +15,8 @@ public final class MissingTopic {
      * it.
      */
     public static LogFailure failure(MetadataImage image, String message) {
-        return image.brokers().isEmpty()
-                ? LogFailure.of(
-                        LogError.LEADER_UNKNOWN,
-                        "this broker has just started, and has not read the cluster's metadata yet")
+        return NoMetadata.isIn(image)
+                ? NoMetadata.failure()
                 : LogFailure.of(LogError.UNKNOWN_TOPIC, message);
     }
 }

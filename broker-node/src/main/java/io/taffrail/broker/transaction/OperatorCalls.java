@@ -21,6 +21,7 @@ import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Share;
 import io.taffrail.broker.group.WriterShare;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.share.ShareLeaders;
 import io.taffrail.broker.share.ShareListing;
@@ -61,6 +62,7 @@ final class OperatorCalls {
     }
 
     CompletableFuture<ListTransactionsResponse> list(ListTransactionsRequest request) {
+        NoMetadata.refuse(cluster.image());
         Rights rights = CallRights.current().rights().get();
         return listing.everywhere()
                 .thenCompose(

@@ -84,9 +84,13 @@ class LostDiskIT {
             awaitWaiting(victim);
             workload.awaitProgress();
 
-            Operator.Command replaced = operator.done("cluster", "replace-disk", active);
+            // The first address is that of the waiting node, which has no metadata.
+            Operator.Command replaced =
+                    new Operator(victim.api() + "," + cluster.node(BROKER_ONLY).api())
+                            .done("cluster", "replace-disk", active);
 
-            assertThat(replaced.err()).contains("its current disk has the vote");
+            assertThat(replaced.err())
+                    .contains("the old disk is declared lost", "its current disk has the vote");
             assertWhole(workload);
             operator.awaitHealthy();
         }

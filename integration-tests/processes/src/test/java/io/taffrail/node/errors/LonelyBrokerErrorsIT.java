@@ -2,8 +2,18 @@
 package io.taffrail.node.errors;
 
 import static io.taffrail.node.errors.PlainClient.refused;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.api.v1.DescribeAccessRequest;
+import io.taffrail.api.v1.DescribeBrokerRequest;
+import io.taffrail.api.v1.DescribeClusterRequest;
+import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.ListGroupsRequest;
+import io.taffrail.api.v1.ListReassignmentsRequest;
+import io.taffrail.api.v1.ListTopicsRequest;
+import io.taffrail.api.v1.ListTransactionsRequest;
 import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.model.LogError;
 import io.taffrail.node.NodeProcess;
 import java.io.IOException;
@@ -53,5 +63,37 @@ class LonelyBrokerErrorsIT {
     void topicThatThisBrokerCannotHaveHeardOf() {
         refused(() -> client.log().read(ReadRequest.newBuilder().setTopic("orders").build()))
                 .is(LogError.LEADER_UNKNOWN);
+    }
+
+    @Test
+    void theBrokerDoesNotDescribeAnEmptyCluster() {
+        refused(() -> client.admin().describeCluster(DescribeClusterRequest.getDefaultInstance()))
+                .is(LogError.LEADER_UNKNOWN);
+        refused(() -> client.admin().describeBroker(DescribeBrokerRequest.getDefaultInstance()))
+                .is(LogError.LEADER_UNKNOWN);
+        refused(() -> client.admin().listTopics(ListTopicsRequest.getDefaultInstance()))
+                .is(LogError.LEADER_UNKNOWN);
+        refused(
+                        () ->
+                                client.admin()
+                                        .listReassignments(
+                                                ListReassignmentsRequest.getDefaultInstance()))
+                .is(LogError.LEADER_UNKNOWN);
+        refused(() -> client.admin().describeAccess(DescribeAccessRequest.getDefaultInstance()))
+                .is(LogError.LEADER_UNKNOWN);
+        refused(() -> client.groups().listGroups(ListGroupsRequest.getDefaultInstance()))
+                .is(LogError.LEADER_UNKNOWN);
+        DescribeGroupRequest group = DescribeGroupRequest.newBuilder().setGroupId("g").build();
+        refused(() -> client.groups().describeGroup(group)).is(LogError.LEADER_UNKNOWN);
+        var transactions = TransactionServiceGrpc.newBlockingStub(client.log().getChannel());
+        refused(() -> transactions.listTransactions(ListTransactionsRequest.getDefaultInstance()))
+                .is(LogError.LEADER_UNKNOWN);
+    }
+
+    @Test
+    void theBrokerStillExplainsThatItIsNotHealthy() {
+        var request = DescribeClusterRequest.newBuilder().setIncludeVerdict(true).build();
+        assertThat(client.admin().describeCluster(request).getVerdict().getProblemsList())
+                .isNotEmpty();
     }
 }
