@@ -16,6 +16,7 @@ import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.LostDisk;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
+import io.taffrail.model.LogError;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -144,7 +145,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
         try {
             tell(TaffrailClient.await(RemoteAdmin.of(admin).departures().replaceDisk(nodeId)));
         } catch (TaffrailException e) {
-            if (!vote.isSilent()) {
+            if (!e.is(LogError.BROKER_ALIVE) || !vote.isSilent()) {
                 throw e;
             }
             streams.err().println(e.getMessage()); // the broker already runs on the new disk

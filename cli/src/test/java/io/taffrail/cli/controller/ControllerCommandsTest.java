@@ -123,6 +123,18 @@ class ControllerCommandsTest {
     }
 
     @Test
+    void theVoteStaysIfTheBrokersDiskCannotBeDeclaredLost() {
+        cluster.brokerIsUp(2, "127.0.0.1:9850");
+        cluster.brokerIsDown(2);
+        cluster.failChangesAfter(0);
+
+        Cli.Result result = run("replace-disk", 2, "--wait", 0);
+
+        assertThat(result.exitCode()).isEqualTo(1);
+        assertThat(cluster.changes()).singleElement().isInstanceOf(ReplaceDiskRequest.class);
+    }
+
+    @Test
     void theVoteWaitsForTheNodeToRunOnItsNewDisk() {
         cluster.controllerAnswersAfter(2);
 
