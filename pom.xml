@@ -705,7 +705,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- -Dsuite=NAME runs the tests with that tag. Their JVMs live long enough for the second compiler. -->
+      <!-- -Dsuite=NAME runs the tests with that tag, without their long forms. -->
       <id>suite</id>
       <activation>
         <property>
@@ -714,7 +714,49 @@
       </activation>
       <properties>
         <test.groups>${suite}</test.groups>
-        <test.excluded.groups>(soak | fuzz) &amp; !${suite}</test.excluded.groups>
+        <test.excluded.groups>soak,fuzz</test.excluded.groups>
+      </properties>
+    </profile>
+    <profile>
+      <!-- These tests only compute, for minutes. -->
+      <id>seeds</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>seeds</value>
+        </property>
+      </activation>
+      <properties>
+        <test.forks>2</test.forks>
+        <test.jvm.compilers></test.jvm.compilers>
+      </properties>
+    </profile>
+    <profile>
+      <!-- A test with the tag also-soak belongs to a suite, and does more in the soak. -->
+      <id>soak</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>soak</value>
+        </property>
+      </activation>
+      <properties>
+        <test.groups>soak,also-soak</test.groups>
+        <test.excluded.groups></test.excluded.groups>
+        <test.jvm.compilers></test.jvm.compilers>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dfuzz.minutes says for how long. -->
+      <id>fuzz</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>fuzz</value>
+        </property>
+      </activation>
+      <properties>
+        <test.excluded.groups></test.excluded.groups>
         <test.jvm.compilers></test.jvm.compilers>
       </properties>
     </profile>

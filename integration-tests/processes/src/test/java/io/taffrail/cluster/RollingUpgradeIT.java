@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(1800) // the first run compiles the released build
 @Tag("upgrade")
-@Tag("soak")
+@Tag("also-soak")
 @ParameterizedClass
 @MethodSource("io.taffrail.node.Release#toRun")
 class RollingUpgradeIT {

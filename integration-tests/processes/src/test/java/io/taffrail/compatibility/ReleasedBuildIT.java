@@ -37,7 +37,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * builds. {@code -Dreleased.write=true} writes those of the latest one.
  */
 @Tag("upgrade")
-@Tag("soak")
+@Tag("also-soak")
 @Timeout(1800) // the first run compiles the released build
 @ParameterizedClass
 @MethodSource("io.taffrail.node.Release#toRun")

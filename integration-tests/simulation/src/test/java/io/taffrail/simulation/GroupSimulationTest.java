@@ -88,7 +88,7 @@ final class GroupSimulationTest {
         assertAll(LongRun.seeds(6).mapToObj(seed -> () -> progresses(seed)));
     }
 
-    @Tag("soak")
+    @Tag("also-soak")
     @Tag("seeds")
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

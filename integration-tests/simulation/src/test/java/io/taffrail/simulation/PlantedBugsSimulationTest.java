@@ -37,7 +37,7 @@ final class PlantedBugsSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("seeds")
-    @Tag("soak")
+    @Tag("also-soak")
     void isConvicted(PlantedBug bug) throws IOException {
         KnownSeeds.ofThisBuild()
                 .require(

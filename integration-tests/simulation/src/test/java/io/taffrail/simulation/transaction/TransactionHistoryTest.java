@@ -53,7 +53,7 @@ final class TransactionHistoryTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("seeds")
-    @Tag("soak")
+    @Tag("also-soak")
     void anInvariantFindsThePlantedBug(TransactionBug bug) throws IOException {
         KnownSeeds.ofThisBuild()
                 .require(bug, LongStream.range(0, SEEDS_FOR_BUGS), seed -> isFound(bug, seed));
