@@ -8,6 +8,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +19,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Process that carries out commands with one client package. Thread-safe. */
 final class Adapter implements AutoCloseable {
+    /** File for the stderr of all adapters, because cases provoke errors on purpose. */
+    private static final Path ERRORS = Path.of("target/surefire-reports/adapters-output.txt");
+
     private final Process process;
     private final Writer commands;
     private final Map<Integer, CompletableFuture<JsonNode>> replies = new ConcurrentHashMap<>();
@@ -24,7 +29,8 @@ final class Adapter implements AutoCloseable {
     private int lastId;
 
     Adapter(ProcessBuilder program) throws IOException {
-        process = program.redirectError(ProcessBuilder.Redirect.INHERIT).start();
+        Files.createDirectories(ERRORS.getParent());
+        process = program.redirectError(ProcessBuilder.Redirect.appendTo(ERRORS.toFile())).start();
         commands = process.outputWriter(UTF_8);
         Thread reader = new Thread(this::read, "adapter-" + process.pid());
         reader.setDaemon(true);
