@@ -112,7 +112,7 @@
     <test.tmpdir>${java.io.tmpdir}</test.tmpdir>
     <!-- A suite is a JUnit tag (.ci/suites). Plain `mvn verify` runs the tests without one. -->
     <suite></suite>
-    <test.suite.argument>-Dsuite=${suite}</test.suite.argument>
+    <test.suite.argument>-Dsuite=${suite}</test.suite.argument> <!-- the enforcer cannot check an empty property -->
     <test.excluded.groups>processes,clients,tools,upgrade,faults,seeds,soak,fuzz</test.excluded.groups>
     <test.groups></test.groups>
     <!-- Tests provoke errors on purpose. Their output goes to target/surefire-reports/CLASS-output.txt. -->
@@ -553,7 +553,7 @@
           <version>${maven-surefire-plugin.version}</version>
           <configuration>
             <!-- Without its database, jqwik tries the same values after a failure. -->
-            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} ${test.suite.argument} "-Djava.io.tmpdir=${test.tmpdir}" -Djunit.jupiter.tempdir.cleanup.mode.default=ON_SUCCESS -Djqwik.database=</argLine>
+            <argLine>${test.jvm.compilers} ${test.jvm.args} ${test.jvm.thrift} -Xmx2g -Dtest.slice=${test.slice} "-Djava.io.tmpdir=${test.tmpdir}" -Djunit.jupiter.tempdir.cleanup.mode.default=ON_SUCCESS -Djqwik.database=</argLine>
             <forkCount>${test.forks}</forkCount>
             <runOrder>alphabetical</runOrder>
             <!-- Commands in tests must not use the developer's cluster, profiles or credentials. -->

@@ -146,7 +146,9 @@ class CiScriptsTest {
     @Test
     void theSoakRunsEachKindRenewsSeedsAndSaysHowToRepeatAFailure() throws IOException {
         Path seeds = write("integration-tests/simulation/known-seeds.txt", "BUG 1");
-        write("integration-tests/simulation/src/test/java/BugsTest.java", "@Tag(\"soak\")");
+        write(
+                "integration-tests/simulation/src/test/java/BugsTest.java",
+                "KnownSeeds.ofThisBuild()");
         write("module/src/test/java/SeedsTest.java", "  @Tag(\"seeds\")");
         write("module/src/test/java/FuzzTest.java", "@Tag(\"fuzz\")");
         write("module/src/test/java/SomeTests.java", "@Tag(\"soak\")");
