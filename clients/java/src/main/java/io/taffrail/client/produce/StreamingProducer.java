@@ -283,7 +283,6 @@ public final class StreamingProducer implements Producer {
         Waits.await(flushed());
     }
 
-    /** Sends all waiting records. Completes when they are done, with those that failed. */
     /** Sends all batches at once, and returns those since the last call. */
     Map<PartitionRef, BatchQueue.Transaction> endTransaction() {
         Map<PartitionRef, BatchQueue.Transaction> ended = new LinkedHashMap<>();
@@ -296,6 +295,7 @@ public final class StreamingProducer implements Producer {
         return ended;
     }
 
+    /** Sends all waiting records. Completes when they are done, with those that failed. */
     private CompletableFuture<Optional<FailedRecords>> flushed() {
         CompletableFuture<Optional<FailedRecords>> flushed = new CompletableFuture<>();
         Runnable flush =
