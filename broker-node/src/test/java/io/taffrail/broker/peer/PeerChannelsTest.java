@@ -23,9 +23,7 @@ import io.taffrail.testsupport.FreePorts;
 import io.taffrail.testsupport.SilentPort;
 import io.taffrail.testsupport.TestImages;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -82,13 +80,13 @@ class PeerChannelsTest {
      */
     @Test
     void reachesABrokerThatComesBackAfterManyFailures() throws Exception {
-        HostPort address = new HostPort("127.0.0.1", freePort());
+        HostPort address = FreePorts.next();
         ManagedChannel channel = channels.channel(address, Use.CONTROL);
         for (int i = 0; i < 20; i++) {
             assertThat(askHealth(address)).isEqualTo(Status.Code.UNAVAILABLE);
         }
         // An attempt from before the server's start may still fail.
-        awaitEnd(ConnectivityState.CONNECTING, channel);
+        awaitEnd(ConnectivityState.CONNECTING, afterQueuedWork(channel));
         Server server = serve(address);
         try {
             assertThat(askHealth(address)).isEqualTo(Status.Code.OK);
@@ -175,25 +173,30 @@ class PeerChannelsTest {
         }
     }
 
-    private Status.Code askHealth(HostPort address) {
+    private Status.Code askHealth(HostPort address) throws Exception {
         return askHealth(channels.channel(address, Use.CONTROL));
     }
 
-    private static Status.Code askHealth(ManagedChannel channel) {
+    /**
+     * Returns the channel when it has done what it was asked for. gRPC only queues a request to
+     * connect again while another thread works on the channel. The callback passes the same queue.
+     */
+    private static ManagedChannel afterQueuedWork(ManagedChannel channel) throws Exception {
+        CompletableFuture<Void> passed = new CompletableFuture<>();
+        channel.notifyWhenStateChanged(ConnectivityState.SHUTDOWN, () -> passed.complete(null));
+        passed.get(30, TimeUnit.SECONDS);
+        return channel;
+    }
+
+    private static Status.Code askHealth(ManagedChannel channel) throws Exception {
         try {
             var unused =
-                    HealthGrpc.newBlockingStub(channel)
+                    HealthGrpc.newBlockingStub(afterQueuedWork(channel))
                             .withDeadlineAfter(30, TimeUnit.SECONDS)
                             .check(HealthCheckRequest.getDefaultInstance());
             return Status.Code.OK;
         } catch (StatusRuntimeException e) {
             return e.getStatus().getCode();
-        }
-    }
-
-    private static int freePort() throws IOException {
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return socket.getLocalPort();
         }
     }
 }

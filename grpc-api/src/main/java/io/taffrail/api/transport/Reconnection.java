@@ -16,6 +16,9 @@ public final class Reconnection {
      * Returns the same channel. If it has no connection, its next call looks the name up and
      * connects at once. Otherwise gRPC tries the address of the last connection first, pauses for
      * up to minutes after failures, and fails every call meanwhile. Callers make their own pauses.
+     *
+     * <p>Does not block. While another thread still handles the last failure, gRPC queues the
+     * request behind it, and a call in that moment gets that failure too.
      */
     public static ManagedChannel prepare(ManagedChannel channel) {
         ConnectivityState state = channel.getState(false);
