@@ -2,6 +2,7 @@
 package io.taffrail.broker.admin;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.internal.v1.AdministerResponse;
@@ -10,9 +11,12 @@ import io.taffrail.api.v1.FinalizeFeatureLevelRequest;
 import io.taffrail.api.v1.FinalizeFeatureLevelResponse;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -39,22 +43,43 @@ final class FeatureLevelMethod {
                         thrown -> {
                             throw new CompletionException(explained(thrown));
                         })
-                .thenApply(this::response);
+                .thenApply(this::response)
+                .thenApply(this::requireComplete);
     }
 
     /**
      * Returns a useful error if the active controller runs older software. It finds no change in
      * the request, and answers that the request is invalid.
      */
-    private static Throwable explained(Throwable thrown) {
+    private Throwable explained(Throwable thrown) {
         Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
         return Status.fromThrowable(cause).getCode() == Status.Code.INVALID_ARGUMENT
-                ? StatusTranslator.toException(
-                        LogFailure.of(
-                                LogError.NODE_TOO_OLD,
-                                "the active controller runs an older version of Taffrail. Upgrade"
-                                        + " all nodes first"))
+                ? controllerTooOld()
                 : cause;
+    }
+
+    /** Refuses the success of an older controller, which knows no level above its own. */
+    private FinalizeFeatureLevelResponse requireComplete(FinalizeFeatureLevelResponse response) {
+        if (response.getFeatureLevel() < FeatureLevel.MAX) {
+            NoMetadata.refuse(view.image());
+            throw controllerTooOld();
+        }
+        return response;
+    }
+
+    private StatusRuntimeException controllerTooOld() {
+        OptionalInt active = view.activeControllerId();
+        return StatusTranslator.toException(
+                LogFailure.of(
+                        LogError.NODE_TOO_OLD,
+                        ("the active controller%s runs an older version of Taffrail, so the cluster has"
+                                        + " feature level %d instead of %d. Upgrade all nodes first")
+                                .formatted(
+                                        active.isPresent()
+                                                ? ", node " + active.getAsInt() + ","
+                                                : "",
+                                        view.image().featureLevel(),
+                                        FeatureLevel.MAX)));
     }
 
     private FinalizeFeatureLevelResponse response(AdministerResponse done) {

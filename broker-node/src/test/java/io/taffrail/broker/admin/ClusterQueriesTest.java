@@ -27,7 +27,9 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange.BrokerChanged;
+import io.taffrail.model.cluster.MetadataChange.FeatureLevelChanged;
 import io.taffrail.model.cluster.MetadataChange.PartitionChanged;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -269,6 +271,15 @@ class ClusterQueriesTest {
                                                                         .getDefaultInstance())))
                                 .map(LogFailure::error))
                 .contains(LogError.NODE_TOO_OLD);
+    }
+
+    @Test
+    void finalizingFailsIfTheActiveControllerStopsAtALowerLevel() {
+        api.controller.willChange(new FeatureLevelChanged(FeatureLevel.MAX - 1));
+        var request = FinalizeFeatureLevelRequest.getDefaultInstance();
+
+        assertThat(Failures.status(() -> admin.finalizeFeatureLevel(request)))
+                .hasMessageContaining("Upgrade all nodes first");
     }
 
     private BrokerDescription describe(int brokerId) {

@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.cluster;
 
+import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.Admin;
+import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.FinalizedLevel;
 import io.taffrail.client.control.Reply;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -41,11 +47,37 @@ final class FinalizeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Reply<FinalizedLevel> level =
                 connection.ask(admin -> admin.controllers().finalizeFeatureLevel(dryRun));
+        if (level.value().featureLevel() < FeatureLevel.MAX) {
+            requireNoNewerBroker(level.value().featureLevel());
+        }
         if (output.json()) {
             ProtoJson.print(streams.out(), level);
         }
         streams.err().println(text(level.value()));
         return ExitCode.OK;
+    }
+
+    /** Fails in the middle of an upgrade, where nodes of the older version report a success. */
+    private void requireNoNewerBroker(int level) throws CommandFailedException {
+        List<Integer> older = new ArrayList<>();
+        boolean hasNewer = false;
+        try (TaffrailClient client = connection.open()) {
+            Admin admin = client.admin();
+            for (var broker : TaffrailClient.await(admin.describeCluster()).brokers()) {
+                int id = broker.brokerId();
+                if (TaffrailClient.await(admin.describeBroker(id)).maxFeatureLevel() > level) {
+                    hasNewer = true;
+                } else {
+                    older.add(id);
+                }
+            }
+        }
+        if (hasNewer) {
+            throw new CommandFailedException(
+                    ("the active controller runs an older version of Taffrail, as do the brokers %s."
+                                    + " They support only feature level %d. Upgrade all nodes first")
+                            .formatted(older, level));
+        }
     }
 
     private String text(FinalizedLevel level) {

@@ -145,9 +145,17 @@ class RollingUpgradeIT {
         workload.awaitProgress();
     }
 
-    /** Checks that an upgraded controller names the last node that runs the released build. */
+    /** Checks the refusal both while the old node is the active controller, and while it is not. */
     private static void refusesToFinalizeBeside(ClusterNode old, ClusterProcesses cluster) {
         Operator operator = new Operator(cluster.node(0).api().toString());
+        operator.done("cluster", "transfer-controller", old.id());
+        for (ClusterNode asked : List.of(cluster.node(0), old)) {
+            Operator.Command unknownLevel =
+                    new Operator(asked.api().toString()).run("cluster", "finalize");
+            assertThat(unknownLevel.exitCode()).isEqualTo(1);
+            assertThat(unknownLevel.err()).contains("runs an older version");
+        }
+
         operator.done("cluster", "transfer-controller", 0);
         Operator.Command refused = operator.run("cluster", "finalize");
         assertThat(refused.exitCode()).isEqualTo(1);
