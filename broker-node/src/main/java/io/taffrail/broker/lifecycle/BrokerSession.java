@@ -488,8 +488,11 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
         channels.isNotActive(controller, said);
         if (mayPass(status) || isToldAnotherRegistration(said)) {
             tell(
-                    "the session with controller %d ended: %s, %s"
-                            .formatted(controller, status.getCode(), status.getDescription()));
+                    "the session with controller %s ended: %s, %s"
+                            .formatted(
+                                    channels.describe(controller),
+                                    status.getCode(),
+                                    status.getDescription()));
             later(BACK_OFF, this::connect);
         } else {
             refused.accept(
@@ -529,8 +532,18 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
      * Returns what the operator must do if the controllers refuse this broker because it came
      * without its old disk.
      */
-    public Optional<String> missingDisk() {
+    Optional<String> missingDisk() {
         return missingDisk;
+    }
+
+    /** Returns what the operator can check while this broker has never been registered. */
+    public String whyUnregistered() {
+        return missingDisk()
+                .orElseGet(
+                        () ->
+                                "the broker is not registered with a controller yet."
+                                        + " Check that a majority of the controllers runs: "
+                                        + channels.describe());
     }
 
     /**

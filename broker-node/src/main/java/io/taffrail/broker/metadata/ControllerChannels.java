@@ -13,6 +13,7 @@ import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Connections to the controllers, and the id of the active controller according to the last answer.
@@ -23,6 +24,7 @@ public final class ControllerChannels implements AutoCloseable {
     private final Map<Integer, ManagedChannel> channels =
             new TreeMap<>(); // also of former controllers
     private final SortedSet<Integer> controllers = new TreeSet<>();
+    private final Map<Integer, HostPort> addresses = new TreeMap<>();
     private OptionalInt active = OptionalInt.empty();
     private int turn;
     private boolean closed;
@@ -39,7 +41,18 @@ public final class ControllerChannels implements AutoCloseable {
 
     private void add(int controllerId, HostPort address) {
         channels.computeIfAbsent(controllerId, id -> factory.open(address));
+        addresses.putIfAbsent(controllerId, address);
         controllers.add(controllerId);
+    }
+
+    /** Returns a controller's id and address, for messages. */
+    public synchronized String describe(int controllerId) {
+        return controllerId + " at " + addresses.get(controllerId);
+    }
+
+    /** Returns the ids and addresses of all controllers, for messages. */
+    public synchronized String describe() {
+        return controllers.stream().map(this::describe).collect(Collectors.joining(", "));
     }
 
     /** Returns the node ids of all controllers, as configured or as learned since. */

@@ -233,7 +233,7 @@ public final class ControllerClient implements ActiveController {
     }
 
     /** Returns the controller's own answer, or NOT_CONTROLLER if no active controller gave one. */
-    private static StatusRuntimeException told(Throwable failure) {
+    private StatusRuntimeException told(Throwable failure) {
         if (StatusTranslator.fromException(failure).isPresent() || isItsOwnAnswer(failure)) {
             return (StatusRuntimeException) failure;
         }
@@ -241,6 +241,8 @@ public final class ControllerClient implements ActiveController {
                 LogFailure.of(
                         LogError.NOT_CONTROLLER,
                         "no active controller could be reached: "
-                                + Throwables.getRootCause(failure).getMessage()));
+                                + Throwables.getRootCause(failure).getMessage()
+                                + ". Check that a majority of the controllers runs: "
+                                + channels.describe()));
     }
 }

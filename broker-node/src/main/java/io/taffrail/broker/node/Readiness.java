@@ -82,8 +82,7 @@ final class Readiness {
             return Optional.of("the broker is stopping");
         }
         if (cluster.clusterId().isEmpty()) {
-            return session.missingDisk()
-                    .or(() -> Optional.of("the broker is not registered with a controller yet"));
+            return Optional.of(session.whyUnregistered());
         }
         Optional<String> disk = diskProblem.get();
         if (disk.isPresent()) {

@@ -118,6 +118,14 @@ class MissingDiskTest {
     }
 
     @Test
+    void namesTheControllersUntilOneNamesTheDisk() throws Exception {
+        assertThat(session.whyUnregistered()).endsWith("1 at 127.0.0.1:" + controller.getPort());
+        var unused = session.start();
+        awaitMissingDisk();
+        assertThat(session.whyUnregistered()).isEqualTo(MISSING);
+    }
+
+    @Test
     void joinsOnceItsOldDiskIsGivenUp() throws Exception {
         CompletableFuture<Long> registered = session.start();
         awaitMissingDisk();

@@ -145,7 +145,8 @@ class ControllerClientTest {
         Server broken = serve(new Controller(Optional.of(Status.UNAVAILABLE)));
         try {
             assertThatThrownBy(() -> allocate(broken.getPort()))
-                    .hasMessageContaining("no active controller could be reached");
+                    .hasMessageContaining("no active controller could be reached")
+                    .hasMessageContaining("1 at 127.0.0.1:" + broken.getPort());
             assertThat(second.asked).hasValue(0);
         } finally {
             broken.shutdownNow();
