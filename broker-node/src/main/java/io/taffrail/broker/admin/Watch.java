@@ -7,8 +7,10 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.connection.InternalErrors;
 import io.taffrail.broker.connection.StreamLifetime;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.MetadataImage;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.Optional;
@@ -89,6 +91,15 @@ final class Watch<R> {
         subscriptions.add(subscription);
         if (ended) {
             closeSubscriptions();
+        }
+    }
+
+    /** Starts sending, or sends the client to another broker if this one has no metadata. */
+    void beginWith(MetadataImage image) {
+        if (NoMetadata.isIn(image)) {
+            endSoon(LogFailure.of(LogError.RECONNECT, NoMetadata.failure().message()));
+        } else {
+            begin();
         }
     }
 

@@ -10,6 +10,7 @@ import io.taffrail.api.v1.WatchClusterResponse;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.connection.StreamLifetime;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -46,6 +47,7 @@ final class WatchClusterMethod {
                         "kinds", "contains a kind that this version does not know");
             }
         }
+        NoMetadata.refuse(view.image());
         Watch<WatchClusterResponse> watch =
                 new Watch<>(
                         observer,

@@ -70,7 +70,7 @@ public final class WatchTopicsMethod {
                                         && view.image().topic(name).isPresent())) {
             watch.begin();
         } else {
-            var unused = view.catchUp(CATCH_UP).thenRun(watch::begin); // this future never fails
+            var unused = view.catchUp(CATCH_UP).thenAccept(watch::beginWith); // never fails
         }
     }
 }

@@ -20,7 +20,7 @@ public final class LowFeatureLevel {
         if (image.featureLevel() >= required) {
             return Optional.empty();
         }
-        if (image.version().equals(MetadataImage.EMPTY.version())) {
+        if (NoMetadata.isIn(image)) {
             return Optional.of(NoMetadata.failure());
         }
         return Optional.of(

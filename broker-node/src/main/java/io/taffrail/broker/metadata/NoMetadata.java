@@ -17,12 +17,12 @@ public final class NoMetadata {
      * Returns whether this is the image of such a broker. Every later one has its registration
      * (P4).
      */
-    static boolean isIn(MetadataImage image) {
+    public static boolean isIn(MetadataImage image) {
         return image.brokers().isEmpty();
     }
 
     /** Returns LEADER_UNKNOWN, after which clients try again or ask another broker. */
-    static LogFailure failure() {
+    public static LogFailure failure() {
         return LogFailure.of(
                 LogError.LEADER_UNKNOWN,
                 "this broker has just started, and has not read the cluster's metadata yet:"
