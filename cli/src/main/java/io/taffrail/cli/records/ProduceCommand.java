@@ -9,6 +9,7 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
 import io.taffrail.cli.topic.TopicName;
+import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailClient;
@@ -168,7 +169,8 @@ public final class ProduceCommand implements Callable<Integer> {
                         .withCompression(compression)
                         .withDeliveryTimeout(Duration.ofSeconds(timeoutSeconds))
                         .withMaxBlock(Duration.ofSeconds(timeoutSeconds));
-        try (TaffrailClient client = connection.open();
+        try (TaffrailClient client =
+                        connection.open(requestTimeout(connection.settings(), timeoutSeconds));
                 InputStream in = InputFile.open(Optional.ofNullable(file), streams.in())) {
             TopicDescription found =
                     TopicCheck.requirePartition(client.admin(), topic, optionalPartition());
@@ -180,6 +182,12 @@ public final class ProduceCommand implements Callable<Integer> {
             }
         }
         return ExitCode.OK;
+    }
+
+    /** Returns the time for looking up the topic: --timeout, but at least the time to connect. */
+    private static Duration requestTimeout(ClientSettings usual, int timeoutSeconds) {
+        long seconds = Math.max(timeoutSeconds, usual.connectTimeout().toSeconds());
+        return Duration.ofSeconds(Math.min(seconds, usual.requestTimeout().toSeconds()));
     }
 
     private void send(LineProducer lines, InputStream in) throws IOException, InterruptedException {
