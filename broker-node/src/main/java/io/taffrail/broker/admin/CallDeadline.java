@@ -10,13 +10,16 @@ import java.util.concurrent.TimeUnit;
 final class CallDeadline {
     private CallDeadline() {}
 
-    /** Returns the time until the client's deadline, but at most {@code atMost}. */
+    /**
+     * Returns the time until shortly before the client's deadline, so that the reason of a failure
+     * still reaches the client. Returns at most {@code atMost}.
+     */
     static Duration remaining(Duration atMost) {
         Deadline deadline = Context.current().getDeadline();
         if (deadline == null) {
             return atMost;
         }
-        long leftMs = Math.max(0, deadline.timeRemaining(TimeUnit.MILLISECONDS));
+        long leftMs = Math.max(0, deadline.timeRemaining(TimeUnit.MILLISECONDS)) * 19 / 20;
         return leftMs < atMost.toMillis() ? Duration.ofMillis(leftMs) : atMost;
     }
 }

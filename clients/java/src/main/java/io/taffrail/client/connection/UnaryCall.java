@@ -117,7 +117,7 @@ public final class UnaryCall<Q, A> {
         if (answer.isDone()) {
             return; // the client is closed
         }
-        if (latest.isPresent() && System.nanoTime() - deadlineNanos >= 0) {
+        if (latest.isPresent() && deadlineNanos - System.nanoTime() <= leastAttemptNanos()) {
             giveUp(latest.get()); // gRPC would report only the expired deadline
             return;
         }
@@ -142,6 +142,14 @@ public final class UnaryCall<Q, A> {
         long leftNanos = Math.max(1, deadlineNanos - System.nanoTime());
         long allNanos = connection.settings().requestTimeout().toNanos();
         return repeatable ? Math.min(leftNanos, allNanos / ATTEMPTS) : leftNanos;
+    }
+
+    /**
+     * Returns the time that another attempt needs. If a request that must not be repeated runs out
+     * of time, a clear refusal becomes an unknown outcome.
+     */
+    private long leastAttemptNanos() {
+        return repeatable ? 0 : connection.settings().requestTimeout().toNanos() / 10;
     }
 
     private void failed(Failure failure) {
