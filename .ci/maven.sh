@@ -27,7 +27,8 @@ trap end_job EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
-# Runs Maven, and returns its exit code or OUT_OF_TIME.
+# Runs Maven, and returns its exit code or OUT_OF_TIME. Unless it passes, the files of its tests stay, and their reports
+# are copied beside the log.
 #
 #   $1   value of SECONDS at which the time is up
 #   $2   file that receives a copy of the output
@@ -42,15 +43,17 @@ maven_until() {
   (mvn --batch-mode --no-transfer-progress "-Dtest.tmpdir=$scratch" "$@" 2>&1 | tee "$log") </dev/null &
   job=$!
   set +m
-  while kill -0 "$job" 2>/dev/null; do
-    if ((SECONDS >= deadline)); then
-      end_job
-      return $OUT_OF_TIME
-    fi
+  while kill -0 "$job" 2>/dev/null && ((SECONDS < deadline)); do
     sleep 0.2
   done
-  wait "$job" || code=$?
-  if ((code == 0)); then end_job; else end_job keep-files; fi
+  if kill -0 "$job" 2>/dev/null; then code=$OUT_OF_TIME; else wait "$job" || code=$?; fi
+  if ((code == 0)); then
+    end_job
+  else
+    end_job keep-files
+    mkdir -p "${log%.log}-reports" # the next run deletes the originals
+    reports '*.txt' -exec cp {} "${log%.log}-reports" \;
+  fi
   rmdir "$scratch" 2>/dev/null || true
   return $code
 }
