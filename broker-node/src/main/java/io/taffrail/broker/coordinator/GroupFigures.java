@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.broker.coordinator.GroupLag.Asked;
+import io.taffrail.broker.coordinator.GroupLag.Backlog;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.PartitionId;
@@ -32,7 +33,7 @@ public final class GroupFigures {
 
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private final GroupCoordinators coordinators;
-    private final LeaderQueries leaders;
+    private final GroupLag groupLag;
     private final GroupCounts counts;
     private final GroupMemory memory;
     private volatile Snapshot latest = new Snapshot(0, 0, List.of(), 0);
@@ -55,11 +56,11 @@ public final class GroupFigures {
 
     GroupFigures(
             GroupCoordinators coordinators,
-            LeaderQueries leaders,
+            GroupLag groupLag,
             GroupCounts counts,
             GroupMemory memory) {
         this.coordinators = coordinators;
-        this.leaders = leaders;
+        this.groupLag = groupLag;
         this.counts = counts;
         this.memory = memory;
     }
@@ -158,23 +159,19 @@ public final class GroupFigures {
 
     private CompletableFuture<List<Measured>> largest(
             List<Committed> committed, Function<Committed, Question> next) {
-        List<Question> questions = new ArrayList<>();
-        for (Committed each : committed) {
-            questions.addAll(List.of(Question.latest(each.partition()), next.apply(each)));
-        }
-        return leaders.ask(questions).thenApply(results -> largest(committed, next, results));
+        Function<Committed, Asked> asked = each -> new Asked(each.offset(), next.apply(each));
+        return groupLag.measure(committed.stream().map(asked).toList())
+                .thenApply(backlogs -> largest(committed, asked, backlogs));
     }
 
     private static List<Measured> largest(
             List<Committed> committed,
-            Function<Committed, Question> next,
-            Map<Question, OffsetResult> results) {
+            Function<Committed, Asked> asked,
+            Map<Asked, Backlog> backlogs) {
         List<Measured> measured = new ArrayList<>();
         for (Committed each : committed) {
-            OffsetResult latest = results.get(Question.latest(each.partition()));
-            if (!latest.hasError()) {
-                long records =
-                        GroupLag.records(each.offset(), latest, results.get(next.apply(each)));
+            Backlog backlog = backlogs.get(asked.apply(each));
+            if (backlog != null) {
                 measured.add(
                         new Measured(
                                 each,
@@ -182,7 +179,7 @@ public final class GroupFigures {
                                         each.groupId(),
                                         each.topic(),
                                         each.partition().partition(),
-                                        records)));
+                                        backlog.records())));
             }
         }
         return measured.stream()

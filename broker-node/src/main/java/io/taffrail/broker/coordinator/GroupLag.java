@@ -8,77 +8,152 @@ import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.model.Clock;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Lag of groups, as the leaders of their partitions know it. Thread-safe. */
 final class GroupLag {
     private final LeaderQueries leaders;
     private final Clock clock;
 
+    /**
+     * Position whose lag is wanted.
+     *
+     * @param next question for a place before which the group finds no record
+     */
+    record Asked(long committed, Question next) {
+        Question latest() {
+            return Question.latest(next.partition());
+        }
+    }
+
+    /**
+     * Offsets that a group has still to pass.
+     *
+     * @param timeMs time of the first record, if it is known
+     */
+    record Backlog(long fromOffset, long records, OptionalLong timeMs) {}
+
     GroupLag(LeaderQueries leaders, Clock clock) {
         this.leaders = leaders;
         this.clock = clock;
     }
 
-    /** Completes with the description and the lag of the partitions whose leaders answer. */
-    CompletableFuture<DescribeGroupResponse> addTo(DescribeGroupResponse described) {
-        List<Question> questions = new ArrayList<>();
-        for (GroupPartition partition : described.getPartitionsList()) {
-            if (partition.getPosition().hasPosition()) {
-                Question next = nextRecord(partition.getPosition());
-                questions.addAll(List.of(Question.latest(next.partition()), next));
-            }
-        }
-        return leaders.ask(questions)
-                .thenApply(
-                        results -> {
-                            DescribeGroupResponse.Builder response = described.toBuilder();
-                            response.getPartitionsBuilderList()
-                                    .forEach(partition -> add(partition, results));
-                            return response.build();
-                        });
+    /** Completes with the backlogs in the partitions whose leaders answer. Never fails. */
+    CompletableFuture<Map<Asked, Backlog>> measure(List<Asked> positions) {
+        List<Question> readable =
+                positions.stream().flatMap(each -> Stream.of(each.latest(), each.next())).toList();
+        return leaders.uncommitted()
+                .ask(positions.stream().map(Asked::latest).toList())
+                .thenCombine(
+                        leaders.ask(readable),
+                        (ends, results) -> backlogs(positions, ends, results));
     }
 
-    private static Question nextRecord(GroupPosition position) {
-        return Question.record(
-                GroupTranslator.toModel(position).partition(), position.getPosition().getOffset());
+    private static Map<Asked, Backlog> backlogs(
+            List<Asked> positions,
+            Map<Question, OffsetResult> ends,
+            Map<Question, OffsetResult> readable) {
+        Map<Asked, Backlog> backlogs = new LinkedHashMap<>();
+        for (Asked each : positions) {
+            OffsetResult end = ends.get(each.latest());
+            OffsetResult stable = readable.get(each.latest());
+            if (!end.hasError() && !stable.hasError()) {
+                backlogs.put(
+                        each, backlog(each.committed(), readable.get(each.next()), stable, end));
+            }
+        }
+        return backlogs;
     }
 
     /**
-     * Returns the number of offsets from the first record that a group can still read to the end.
-     *
-     * @param latest end of the log
-     * @param next place before which the group finds no record. Without a position, none is left
+     * Counts from the first record that the group can read. If none is left, it counts from the
+     * stable offset, because records may wait behind an open transaction (T10).
      */
-    static long records(long committed, OffsetResult latest, OffsetResult next) {
-        if (!next.hasError() && !next.hasPosition()) {
-            return 0;
-        }
+    private static Backlog backlog(
+            long committed, OffsetResult next, OffsetResult stable, OffsetResult end) {
+        OffsetResult first = next.hasPosition() ? next : stable;
         long from =
-                next.hasError() ? committed : Math.max(committed, next.getPosition().getOffset());
-        return Math.max(0, latest.getPosition().getOffset() - from);
+                next.hasError() ? committed : Math.max(committed, first.getPosition().getOffset());
+        return new Backlog(from, Math.max(0, end.getPosition().getOffset() - from), timeOf(next));
     }
 
-    private void add(GroupPartition.Builder partition, Map<Question, OffsetResult> results) {
-        GroupPosition position = partition.getPosition();
-        if (!position.hasPosition()) {
-            return;
+    private static OptionalLong timeOf(OffsetResult record) {
+        return record.hasTimestampMs()
+                ? OptionalLong.of(record.getTimestampMs())
+                : OptionalLong.empty();
+    }
+
+    /** Completes with the description and the lag of the partitions whose leaders answer. */
+    CompletableFuture<DescribeGroupResponse> addTo(DescribeGroupResponse described) {
+        return measure(
+                        described.getPartitionsList().stream()
+                                .flatMap(each -> asked(each.getPosition()).stream())
+                                .toList())
+                .thenCompose(this::withTimes)
+                .thenApply(backlogs -> withLag(described, backlogs));
+    }
+
+    private static Optional<Asked> asked(GroupPosition position) {
+        long offset = position.getPosition().getOffset();
+        return position.hasPosition()
+                ? Optional.of(
+                        new Asked(
+                                offset,
+                                Question.record(
+                                        GroupTranslator.toModel(position).partition(), offset)))
+                : Optional.empty();
+    }
+
+    /** Adds the times of the records that are not readable yet. */
+    private CompletableFuture<Map<Asked, Backlog>> withTimes(Map<Asked, Backlog> backlogs) {
+        Map<Asked, Question> waiting = new LinkedHashMap<>();
+        backlogs.forEach(
+                (asked, backlog) -> {
+                    if (backlog.records() > 0 && backlog.timeMs().isEmpty()) {
+                        waiting.put(
+                                asked,
+                                Question.record(asked.next().partition(), backlog.fromOffset()));
+                    }
+                });
+        return leaders.uncommitted()
+                .ask(List.copyOf(waiting.values()))
+                .thenApply(
+                        results -> {
+                            for (var each : waiting.entrySet()) {
+                                Backlog known = backlogs.get(each.getKey());
+                                OptionalLong timeMs = timeOf(results.get(each.getValue()));
+                                backlogs.put(
+                                        each.getKey(),
+                                        new Backlog(known.fromOffset(), known.records(), timeMs));
+                            }
+                            return backlogs;
+                        });
+    }
+
+    private DescribeGroupResponse withLag(
+            DescribeGroupResponse described, Map<Asked, Backlog> backlogs) {
+        DescribeGroupResponse.Builder response = described.toBuilder();
+        for (GroupPartition.Builder partition : response.getPartitionsBuilderList()) {
+            asked(partition.getPosition())
+                    .map(backlogs::get)
+                    .ifPresent(backlog -> add(partition, backlog));
         }
-        Question asked = nextRecord(position);
-        OffsetResult latest = results.get(Question.latest(asked.partition()));
-        OffsetResult next = results.get(asked);
-        if (latest.hasError()) {
-            return;
-        }
-        long records = records(position.getPosition().getOffset(), latest, next);
-        partition.setLagRecords(records);
-        if (records == 0) {
+        return response.build();
+    }
+
+    private void add(GroupPartition.Builder partition, Backlog backlog) {
+        partition.setLagRecords(backlog.records());
+        if (backlog.records() == 0) {
             partition.setLagTime(Duration.getDefaultInstance());
-        } else if (next.hasTimestampMs()) {
-            partition.setLagTime(toProto(Math.max(0, clock.wallMs() - next.getTimestampMs())));
+        } else if (backlog.timeMs().isPresent()) {
+            partition.setLagTime(
+                    toProto(Math.max(0, clock.wallMs() - backlog.timeMs().getAsLong())));
         }
     }
 

@@ -70,7 +70,7 @@ public final class GroupService {
         Partitions partitions = environment.partitions();
         LeaderQueries leaders =
                 new LeaderQueries(cluster, environment.listOffsets(), environment.timer());
-        StartOffsets offsets = new StartOffsets(leaders);
+        StartOffsets offsets = new StartOffsets(leaders.uncommitted());
         LogViews views = new LogViews(leaders.uncommitted(), cluster);
         GroupTopic topic = new GroupTopic(cluster, environment.controller(), environment.clock());
         GroupCounts counts = new GroupCounts();
@@ -93,8 +93,8 @@ public final class GroupService {
                                 memory,
                                 GroupTimeouts.DEFAULT,
                                 environment.rules()));
-        figures = new GroupFigures(coordinators, leaders, counts, memory);
         GroupLag lag = new GroupLag(leaders, environment.clock());
+        figures = new GroupFigures(coordinators, lag, counts, memory);
         CoordinatorAnswers answers =
                 new CoordinatorAnswers(
                         new CommitChecks(cluster, views),

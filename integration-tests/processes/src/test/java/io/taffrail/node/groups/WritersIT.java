@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.groups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.ConsumeOpen;
+import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.GroupPartition;
+import io.taffrail.api.v1.ResetGroupOffsetsRequest;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.SharedNode;
+import io.taffrail.node.StubTransactions;
+import io.taffrail.node.load.NodeChannel;
+import io.taffrail.workload.Deadline;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Effects of writers on groups and on each other, on one real node with bare stubs. */
+@ExtendWith(SharedNode.class)
+@Timeout(120)
+class WritersIT {
+    private final String name = "w-" + UUID.randomUUID();
+    private NodeChannel channel;
+    private StubTransactions log;
+
+    @BeforeEach
+    void connect(NodeProcess node) {
+        channel = NodeChannel.to(node);
+        channel.createTopic(name, 1);
+        log = new StubTransactions(channel.channel(), name);
+    }
+
+    @AfterEach
+    void disconnect() {
+        channel.close();
+    }
+
+    private long resetToLatest() {
+        ResetGroupOffsetsRequest.Builder request =
+                ResetGroupOffsetsRequest.newBuilder().setGroupId(name).setTopic(name);
+        request.getToBuilder().setAnchor(Anchor.ANCHOR_LATEST);
+        return channel.groups()
+                .resetGroupOffsets(request.build())
+                .getResults(0)
+                .getPosition()
+                .getPosition()
+                .getOffset();
+    }
+
+    private GroupPartition described() {
+        return channel.groups()
+                .describeGroup(DescribeGroupRequest.newBuilder().setGroupId(name).build())
+                .getPartitions(0);
+    }
+
+    @Test
+    void theLagCountsWhatWaitsBehindAnOpenTransactionButNoAbortedEnd() throws Exception {
+        assertThat(resetToLatest()).isZero();
+        log.abort(log.begin("aborted"));
+        log.settle();
+        assertThat(described().getLagRecords()).isZero();
+
+        Writer writer = log.begin("open");
+        log.append("waits");
+        GroupPartition waiting = described();
+        log.abort(writer);
+
+        assertThat(waiting.getLagRecords()).isEqualTo(2);
+        assertThat(waiting.hasLagTime()).isTrue();
+    }
+
+    @Test
+    void aResetToLatestSkipsWhatWaitsBehindAnOpenTransaction() throws Exception {
+        Writer writer = log.begin("open");
+        log.append("skipped");
+        assertThat(resetToLatest()).isEqualTo(2);
+        assertThat(described().getLagRecords()).isZero();
+
+        ConsumeOpen.Builder open = ConsumeOpen.newBuilder();
+        open.getMembershipBuilder().setGroupId(name).addTopics(name);
+        try (ConsumeCall member = new ConsumeCall(channel.channel(), open)) {
+            Deadline.await(
+                    "the member has the partition", () -> !described().getMemberId().isEmpty());
+            log.append("read");
+            log.commit(writer);
+            Deadline.await("a record arrives", () -> !member.offsets(0).isEmpty());
+            assertThat(member.offsets(0)).containsExactly(2L);
+        }
+    }
+}
