@@ -51,11 +51,17 @@ final class TransactCalls {
     private final TransactionWrites writes;
     private final ShareLeaders leaders;
     private final WriterAccess coordinators;
+    private final ClosedWriters closed;
 
-    TransactCalls(TransactionWrites writes, ShareLeaders leaders, WriterAccess coordinators) {
+    TransactCalls(
+            TransactionWrites writes,
+            ShareLeaders leaders,
+            WriterAccess coordinators,
+            ClosedWriters closed) {
         this.writes = writes;
         this.leaders = leaders;
         this.coordinators = coordinators;
+        this.closed = closed;
     }
 
     CompletableFuture<TransactResponse> transact(TransactRequest request, TraceContext trace)
@@ -74,6 +80,15 @@ final class TransactCalls {
                 DecideTransaction.newBuilder()
                         .setNumber(number)
                         .addAllPositions(request.getPositionsList());
+        Optional<ClosedWriters.Closing> closing = closed.find(writer);
+        if (closing.isPresent()) {
+            // The coordinator still answers, because the request may repeat a commit (T1).
+            return digest.thenApply(
+                            hash ->
+                                    decide.setDigest(hash)
+                                            .setFailure(closing.get().failureOf(hash)))
+                    .thenCompose(complete -> decide(writer, complete.build(), principal));
+        }
         CompletableFuture<List<Written>> written =
                 request.getSharesCount() > 0
                         ? writes.find(request.getSharesList())
@@ -97,7 +112,19 @@ final class TransactCalls {
                         principal)
                 .thenApply(committed -> TransactResponse.getDefaultInstance())
                 .exceptionallyCompose(
-                        thrown -> CompletableFuture.failedFuture(answerFor(decide, thrown)));
+                        thrown -> {
+                            if (is(LogError.TRANSACTION_ABORTED, thrown)
+                                    || is(LogError.UNKNOWN_PRODUCER, thrown)) {
+                                closed.add(writer, decide);
+                            }
+                            return CompletableFuture.failedFuture(answerFor(decide, thrown));
+                        });
+    }
+
+    private static boolean is(LogError error, Throwable thrown) {
+        return StatusTranslator.fromException(TransactionService.asStatus(thrown))
+                .filter(why -> why.error() == error)
+                .isPresent();
     }
 
     /**
@@ -105,11 +132,8 @@ final class TransactCalls {
      * transaction, and each attempt leaves aborted records that their partitions must remember.
      */
     private static Throwable answerFor(DecideTransaction decide, Throwable thrown) {
-        boolean isAborted =
-                StatusTranslator.fromException(TransactionService.asStatus(thrown))
-                        .filter(why -> why.error() == LogError.TRANSACTION_ABORTED)
-                        .isPresent();
-        return isAborted && OF_RECORDS.contains(codeOf(decide.getFailure()))
+        return is(LogError.TRANSACTION_ABORTED, thrown)
+                        && OF_RECORDS.contains(codeOf(decide.getFailure()))
                 ? StatusTranslator.toException(decide.getFailure())
                 : thrown;
     }

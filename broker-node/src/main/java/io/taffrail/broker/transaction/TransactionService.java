@@ -43,6 +43,7 @@ public final class TransactionService {
     private final ShareLeaders leaders;
     private final ShareListing listing;
     private final Inquiries inquiries;
+    private final ClosedWriters closedWriters = new ClosedWriters();
 
     /**
      * Services of the broker that transactions use.
@@ -91,7 +92,8 @@ public final class TransactionService {
 
     public List<ServerServiceDefinition> definitions() {
         TransactCalls transact =
-                new TransactCalls(environment.writes, leaders, environment.coordinators);
+                new TransactCalls(
+                        environment.writes, leaders, environment.coordinators, closedWriters);
         OperatorCalls operators =
                 new OperatorCalls(listing, leaders, environment.coordinators, environment.cluster);
         return List.of(
@@ -185,10 +187,12 @@ public final class TransactionService {
         environment.writes.requireOwn(request.getWriter().getProducerId());
         return ask(request.getWriter(), WriterRequest.newBuilder().setClose("CLOSED"))
                 .thenApply(
-                        closed ->
-                                CloseWriterResponse.newBuilder()
-                                        .setCommittedCount(closed.getCommittedCount())
-                                        .build());
+                        closed -> {
+                            closedWriters.add(request.getWriter());
+                            return CloseWriterResponse.newBuilder()
+                                    .setCommittedCount(closed.getCommittedCount())
+                                    .build();
+                        });
     }
 
     private CompletableFuture<WriterResponse> ask(Writer writer, WriterRequest.Builder request) {

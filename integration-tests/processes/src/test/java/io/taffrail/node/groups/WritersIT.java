@@ -2,12 +2,18 @@
 package io.taffrail.node.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.GroupPartition;
+import io.taffrail.api.v1.Isolation;
+import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ResetGroupOffsetsRequest;
+import io.taffrail.api.v1.TransactRequest;
+import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
@@ -28,12 +34,14 @@ class WritersIT {
     private final String name = "w-" + UUID.randomUUID();
     private NodeChannel channel;
     private StubTransactions log;
+    private TransactionServiceGrpc.TransactionServiceBlockingStub stub;
 
     @BeforeEach
     void connect(NodeProcess node) {
         channel = NodeChannel.to(node);
         channel.createTopic(name, 1);
         log = new StubTransactions(channel.channel(), name);
+        stub = TransactionServiceGrpc.newBlockingStub(channel.channel());
     }
 
     @AfterEach
@@ -92,5 +100,44 @@ class WritersIT {
             Deadline.await("a record arrives", () -> !member.offsets(0).isEmpty());
             assertThat(member.offsets(0)).containsExactly(2L);
         }
+    }
+
+    private Writer open() {
+        return stub.openWriter(
+                        OpenWriterRequest.newBuilder().setGroupId(name).setName("only").build())
+                .getWriter();
+    }
+
+    private void commit(Writer writer, int number) {
+        TransactRequest.Builder request =
+                TransactRequest.newBuilder().setWriter(writer).setNumber(number);
+        request.addRecordsBuilder().setTopic(name).addRecordsBuilder();
+        var unused = stub.transact(request.build());
+    }
+
+    private int storedRecords() {
+        return channel.log()
+                .read(
+                        ReadRequest.newBuilder()
+                                .setTopic(name)
+                                .setIsolation(Isolation.ISOLATION_READ_UNCOMMITTED)
+                                .build())
+                .getRecordsCount();
+    }
+
+    @Test
+    void aClosedWriterStoresNothingMoreAndStillLearnsItsLastCommit() {
+        Writer replaced = open();
+        Writer closed = open();
+        commit(closed, 0);
+        log.abort(closed);
+        assertThatThrownBy(() -> commit(replaced, 0)).hasMessageContaining("REPLACED");
+        int before = storedRecords();
+
+        commit(closed, 0);
+        assertThatThrownBy(() -> commit(closed, 1)).hasMessageContaining("CLOSED");
+        assertThatThrownBy(() -> commit(replaced, 1)).hasMessageContaining("REPLACED");
+
+        assertThat(storedRecords()).isEqualTo(before);
     }
 }
