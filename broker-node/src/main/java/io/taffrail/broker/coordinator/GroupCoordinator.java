@@ -80,6 +80,7 @@ final class GroupCoordinator {
     private final Map<Long, MemberStream> streams = new HashMap<>();
     private final PositionReview review;
     private final PendingMarkers markers;
+    private final ExpiryWatch expiry;
     private Subscription progress = () -> {};
     private CoordinatorState state;
     private List<Task> deciding = List.of(); // neither waiting nor in the outbox
@@ -105,11 +106,13 @@ final class GroupCoordinator {
      *
      * @param state state at the beginning of the epoch
      * @param endOffset end of the log from which it was read
+     * @param writtenMs time of the last record in that log
      */
     GroupCoordinator(
             PartitionLeader leader,
             CoordinatorState state,
             long endOffset,
+            long writtenMs,
             CoordinatorEnvironment environment) {
         this.leader = leader;
         this.state = state;
@@ -118,6 +121,7 @@ final class GroupCoordinator {
         this.time = environment.time().fork();
         this.review = new PositionReview(state, environment, this::add);
         this.markers = new PendingMarkers(environment);
+        this.expiry = new ExpiryWatch(writtenMs, time.now());
     }
 
     /** Begins to follow the high watermark. Called once, on the coordinators' thread. */
@@ -339,6 +343,7 @@ final class GroupCoordinator {
         outbox.expire(nowMs);
         markers.tick(state.table().writers(), nowMs);
         markers.takeConfirmed().ifPresent(this::add);
+        expiry.tick(time.now()).ifPresent(this::putFirst);
         if (!waiting.isEmpty()
                 || !state.rosters().isEmpty()
                 || !state.renewals().isEmpty()
@@ -346,6 +351,15 @@ final class GroupCoordinator {
             waiting.removeIf(task -> task.event() instanceof Event.Tick);
             add(new Event.Tick());
         }
+    }
+
+    /**
+     * Puts {@link Event.Running} before all other events. It has a caller, so that it is dropped if
+     * the log refuses it, and does not hold up decisions that write nothing.
+     */
+    private void putFirst(Event running) {
+        waiting.removeIf(task -> task.event() instanceof Event.Running);
+        waiting.addFirst(new Task(running, Optional.of(reply -> {}), Optional.empty()));
     }
 
     private void turn() {
@@ -386,6 +400,11 @@ final class GroupCoordinator {
                                 environment.timeouts(),
                                 environment.memory().roomFor(state));
         List<ProducedBatch> batches = GroupLog.batches(decision.records(), now.wallMs());
+        Optional<Event> running = batches.isEmpty() ? Optional.empty() : expiry.beforeWrite(now);
+        if (running.isPresent() && !(tasks.get(0).event() instanceof Event.Running)) {
+            putFirst(running.get());
+            return;
+        }
         if (batches.size() > 1 && count > 1) {
             decide(count / 2);
             return;
@@ -455,6 +474,7 @@ final class GroupCoordinator {
     }
 
     private void accept(List<Task> tasks, Decision decision, Moment now) {
+        expiry.accepted(tasks.get(0).event(), decision, now);
         review.decided(state.table(), decision);
         markOnceCommitted(PendingMarkers.addedBy(decision, state.table().writers()));
         environment.memory().replace(state, decision.next());

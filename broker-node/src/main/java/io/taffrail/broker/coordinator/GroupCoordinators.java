@@ -226,8 +226,8 @@ final class GroupCoordinators {
 
         private void read(long endOffset) {
             try {
-                GroupTable table = GroupLog.read(leader, endOffset);
-                environment.run(() -> begin(table, endOffset));
+                GroupLog.Content content = GroupLog.read(leader, endOffset);
+                environment.run(() -> begin(content, endOffset));
             } catch (IOException | RuntimeException e) {
                 if (leader.ended().isEmpty()) {
                     LOG.warn(
@@ -252,7 +252,8 @@ final class GroupCoordinators {
                             TimeUnit.MILLISECONDS);
         }
 
-        private void begin(GroupTable table, long endOffset) {
+        private void begin(GroupLog.Content content, long endOffset) {
+            GroupTable table = content.table();
             progress.close();
             CoordinatorState state =
                     environment
@@ -265,7 +266,8 @@ final class GroupCoordinators {
                                     environment.timeouts())
                             .continuingAfter(place.lastGrant());
             GroupCoordinator coordinator =
-                    new GroupCoordinator(leader, state, endOffset, environment);
+                    new GroupCoordinator(
+                            leader, state, endOffset, content.writtenMs(), environment);
             coordinator.start();
             toBeConfirmed = true;
             LOG.debug(

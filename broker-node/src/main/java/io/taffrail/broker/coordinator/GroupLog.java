@@ -11,6 +11,7 @@ import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.MalformedRecordsException;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,6 +26,13 @@ final class GroupLog {
 
     private static final int MAX_RECORDS_BYTES = MAX_BATCH_BYTES - (4 << 10);
     private static final int READ_BYTES = 1 << 20;
+
+    /**
+     * Content of a log.
+     *
+     * @param writtenMs time of its last record, or 0 without one
+     */
+    record Content(GroupTable table, long writtenMs) {}
 
     private GroupLog() {}
 
@@ -57,8 +65,8 @@ final class GroupLog {
      *
      * @throws IOException if the log cannot be read, or is damaged
      */
-    static GroupTable read(PartitionLeader leader, long endOffset) throws IOException {
-        GroupTable table = GroupTable.EMPTY;
+    static Content read(PartitionLeader leader, long endOffset) throws IOException {
+        Content content = new Content(GroupTable.EMPTY, 0);
         long offset = leader.logStartOffset();
         while (offset < endOffset) {
             LogReadResult result = leader.read(offset, READ_BYTES);
@@ -69,18 +77,19 @@ final class GroupLog {
             }
             try (slice) {
                 if (slice.bytes() == 0) {
-                    return table; // the rest was compacted away
+                    return content; // the rest was compacted away
                 }
-                table = apply(table, slice.copy(), leader);
+                content = apply(content, slice.copy(), leader);
                 offset = slice.nextOffset();
             }
         }
-        return table;
+        return content;
     }
 
-    private static GroupTable apply(GroupTable before, ByteBuffer entries, PartitionLeader leader)
+    private static Content apply(Content before, ByteBuffer entries, PartitionLeader leader)
             throws IOException {
-        GroupTable table = before;
+        GroupTable table = before.table();
+        long writtenMs = before.writtenMs();
         int at = 0;
         while (at < entries.limit()) {
             StoredBatch batch =
@@ -93,6 +102,9 @@ final class GroupLog {
             RecordCursor records = new RecordCursor(batch.records());
             try {
                 while (records.next()) {
+                    writtenMs =
+                            RecordBatchLayout.baseTimestampMs(entries, at)
+                                    + records.timestampDeltaMs();
                     Optional<GroupRecord> record =
                             GroupRecords.read(records.key(), Optional.ofNullable(records.value()));
                     if (record.isPresent()) {
@@ -104,6 +116,6 @@ final class GroupLog {
             }
             at += batch.entryBytes();
         }
-        return table;
+        return new Content(table, writtenMs);
     }
 }

@@ -68,8 +68,10 @@ public final class Coordinator {
             Resets.correct(draft, corrected);
         } else if (event instanceof Event.MetadataChanged changed) {
             Topics.changed(draft, changed);
+        } else if (event instanceof Event.Running running) {
+            Downtime.running(draft, running);
         } else {
-            Timeouts.tick(draft);
+            return Timeouts.tick(draft);
         }
         return new Reply.None();
     }

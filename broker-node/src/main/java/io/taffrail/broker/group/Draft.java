@@ -151,7 +151,8 @@ final class Draft {
         write(new GroupRecord.OfWriter(writerId, Optional.empty()));
     }
 
-    private void write(GroupRecord record) {
+    /** Writes a record, even if it changes nothing. */
+    void write(GroupRecord record) {
         table = table.apply(record);
         records.remove(record.key()); // so that the order is that of the last changes
         records.put(record.key(), record);

@@ -136,6 +136,15 @@ public sealed interface Event {
     /** Leaders have committed the markers of shares (T7). */
     record Marked(List<WriterShare> shares) implements Event {}
 
-    /** Time has passed. Must happen several times per second. */
+    /**
+     * The coordinator runs, and its log has had no write for {@code silentMs}. Must come before the
+     * next write (G13).
+     */
+    record Running(long silentMs) implements Event {}
+
+    /**
+     * Time has passed. Must happen several times per second. May be answered with {@link
+     * Reply.Expired}.
+     */
     record Tick() implements Event {}
 }

@@ -33,4 +33,10 @@ public sealed interface Reply {
 
     /** Shares of the transactions that are decided, without records if they are aborted. */
     record Resolved(List<WriterShare> decided) implements Reply {}
+
+    /**
+     * Groups that were deleted, and the number of open writers that were ended, because they were
+     * idle.
+     */
+    record Expired(List<String> groupIds, int writers) implements Reply {}
 }

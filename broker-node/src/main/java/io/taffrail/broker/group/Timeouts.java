@@ -3,6 +3,7 @@ package io.taffrail.broker.group;
 
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -11,7 +12,7 @@ import java.util.OptionalLong;
 final class Timeouts {
     private Timeouts() {}
 
-    static void tick(Draft draft) {
+    static Reply tick(Draft draft) {
         for (String groupId : List.copyOf(draft.groupsWithMembers())) {
             for (Member member : List.copyOf(draft.roster(groupId).all())) {
                 lookAfter(draft, groupId, member);
@@ -22,11 +23,21 @@ final class Timeouts {
             }
         }
         Leases.expire(draft);
-        if (draft.takeCleanUp()) {
-            Writers.cleanUp(draft);
-            List.copyOf(draft.table().groupIds()).forEach(groupId -> cleanUp(draft, groupId));
-            List.copyOf(draft.groupsWithMembers()).forEach(groupId -> seekMissing(draft, groupId));
+        return draft.takeCleanUp() ? cleanUpAll(draft) : new Reply.None();
+    }
+
+    private static Reply cleanUpAll(Draft draft) {
+        int writers = Writers.cleanUp(draft);
+        List<String> expired = new ArrayList<>();
+        for (String groupId : List.copyOf(draft.table().groupIds())) {
+            boolean existed = draft.table().group(groupId).isPresent();
+            cleanUp(draft, groupId);
+            if (existed && draft.table().group(groupId).isEmpty()) {
+                expired.add(groupId);
+            }
         }
+        List.copyOf(draft.groupsWithMembers()).forEach(groupId -> seekMissing(draft, groupId));
+        return new Reply.Expired(expired, writers);
     }
 
     /**
@@ -84,13 +95,17 @@ final class Timeouts {
             draft.put(groupId, group.get().idleSince(OptionalLong.of(draft.now().wallMs())));
             return;
         }
-        long usedMs =
-                draft.table().claims(groupId).values().stream()
-                        .mapToLong(claim -> claim.commitTimeMs().orElse(0))
-                        .reduce(idleSinceMs.getAsLong(), Math::max);
+        long usedMs = usedMs(draft.table(), groupId);
         OptionalLong wallMs = draft.now().soundWallMs();
         if (wallMs.isPresent() && wallMs.getAsLong() - usedMs > draft.timeouts().expiryMs()) {
             draft.delete(groupId);
         }
+    }
+
+    /** Returns the time from which the expiry of an idle group counts. */
+    static long usedMs(GroupTable table, String groupId) {
+        return table.claims(groupId).values().stream()
+                .mapToLong(claim -> claim.commitTimeMs().orElse(0))
+                .reduce(table.group(groupId).orElseThrow().idleSinceMs().orElseThrow(), Math::max);
     }
 }

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
  * @param committedCount number of committed transactions, which is the number of the next one
  * @param digest hash of the request that committed last (T4)
  * @param closedCause why it commits nothing more, or empty while it is open
- * @param usedTimeMs time at which it was opened, last committed, or was closed
+ * @param usedTimeMs time at which it was opened, last committed, or was closed, plus later {@link
+ *     Downtime}
  * @param unmarked committed shares whose markers are not confirmed yet (T7)
  */
 public record WriterEntry(
@@ -43,6 +44,15 @@ public record WriterEntry(
                 ? new WriterEntry(
                         terms, committedCount, digest, Optional.of(cause), nowMs, unmarked, unknown)
                 : this;
+    }
+
+    long unusedMs(Moment now) {
+        return now.soundWallMs().orElse(usedTimeMs) - usedTimeMs;
+    }
+
+    WriterEntry usedAt(long timeMs) {
+        return new WriterEntry(
+                terms, committedCount, digest, closedCause, timeMs, unmarked, unknown);
     }
 
     WriterEntry withoutName() {

@@ -7,7 +7,6 @@ import io.taffrail.model.batch.WriterIds;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** Decisions that open, close and forget writers (T2, T9). */
 final class Writers {
@@ -127,23 +126,20 @@ final class Writers {
                                 .formatted(groupId, WriterIds.format(writerId))));
     }
 
-    static void cleanUp(Draft draft) {
-        OptionalLong wallMs = draft.now().soundWallMs();
-        if (wallMs.isEmpty()) {
-            return;
+    /** Ends the writers that were unused for too long. Returns how many of them were open. */
+    static int cleanUp(Draft draft) {
+        int idle = 0;
+        for (var each : draft.table().writers().all().entrySet()) {
+            WriterEntry writer = each.getValue();
+            long unusedMs = writer.unusedMs(draft.now());
+            if (writer.isOpen() && unusedMs > IDLE_AFTER_MS) {
+                close(draft, each.getKey(), "IDLE");
+                idle++;
+            } else if (writer.mayBeForgotten() && unusedMs > FORGET_AFTER_MS) {
+                draft.forgetWriter(each.getKey());
+            }
         }
-        draft.table()
-                .writers()
-                .all()
-                .forEach(
-                        (id, writer) -> {
-                            long unusedMs = wallMs.getAsLong() - writer.usedTimeMs();
-                            if (writer.isOpen() && unusedMs > IDLE_AFTER_MS) {
-                                close(draft, id, "IDLE");
-                            } else if (writer.mayBeForgotten() && unusedMs > FORGET_AFTER_MS) {
-                                draft.forgetWriter(id);
-                            }
-                        });
+        return idle;
     }
 
     private static WriterEntry entry(Draft draft, long writerId) {

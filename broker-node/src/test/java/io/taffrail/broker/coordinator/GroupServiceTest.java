@@ -770,4 +770,33 @@ class GroupServiceTest {
         assertThat(refusal(stub.commit(withGrant.build()))).isEqualTo("INVALID_ARGUMENT");
         assertThat(leader.logEndOffset()).isZero();
     }
+
+    private void restartWith(GroupRecord stored) {
+        leader.end(LogFailure.of(LogError.RECONNECT, "the broker restarts"));
+        leader.close();
+        lead(2, stored);
+    }
+
+    @Test
+    void theFirstWriteAfterADowntimePostponesTheExpiryOfGroups() throws Exception {
+        long startMs = Clock.SYSTEM.wallMs();
+        GroupEntry idle =
+                new GroupEntry(
+                        GroupEntry.CONSUMER,
+                        OptionalLong.of(0),
+                        List.of(),
+                        Optional.empty(),
+                        UnknownFields.NONE);
+        restartWith(new GroupRecord.OfGroup("idle", Optional.of(idle)));
+
+        await(
+                groups.commit(
+                        commitWithEpoch(GroupPosition.newBuilder().setTopic(TOPIC).build(), 2),
+                        Optional.empty()));
+
+        GroupLog.Content stored = GroupLog.read(leader, leader.logEndOffset());
+        assertThat(stored.writtenMs()).isGreaterThanOrEqualTo(startMs);
+        assertThat(stored.table().group("idle").orElseThrow().idleSinceMs().orElseThrow())
+                .isGreaterThanOrEqualTo(startMs);
+    }
 }

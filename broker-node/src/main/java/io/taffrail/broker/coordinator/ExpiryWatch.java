@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import io.taffrail.broker.group.Decision;
+import io.taffrail.broker.group.Downtime;
+import io.taffrail.broker.group.Event;
+import io.taffrail.broker.group.Moment;
+import io.taffrail.broker.group.Reply;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watch over the gaps between a coordinator's writes, which {@link Downtime} keeps out of every
+ * expiry (G13). It also logs what expires. Belongs to the coordinators' thread.
+ */
+final class ExpiryWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(ExpiryWatch.class);
+
+    /** Time between two attempts while the log refuses writes. */
+    private static final long RETRY_MS = 60_000;
+
+    private long writtenMs;
+    private long attemptMs;
+
+    /** Creates the watch of a log whose last record has the time {@code writtenMs}. */
+    ExpiryWatch(long writtenMs, Moment now) {
+        this.writtenMs = Math.min(writtenMs, timeOf(now));
+    }
+
+    private static long timeOf(Moment now) {
+        return now.soundWallMs().orElse(now.wallMs());
+    }
+
+    /** Returns the event that must come before the next write, which would hide the gap. */
+    Optional<Event> beforeWrite(Moment now) {
+        long silentMs = timeOf(now) - writtenMs;
+        return silentMs < Downtime.WRITE_EVERY_MS
+                ? Optional.empty()
+                : Optional.of(new Event.Running(silentMs));
+    }
+
+    /** Returns the event that keeps the gap short while nothing else is written. */
+    Optional<Event> tick(Moment now) {
+        if (now.ms() < attemptMs) {
+            return Optional.empty();
+        }
+        attemptMs = now.ms() + RETRY_MS;
+        return beforeWrite(now);
+    }
+
+    /** Called when the log has accepted a decision, whose first event was {@code first}. */
+    void accepted(Event first, Decision decision, Moment now) {
+        if (first instanceof Event.Running || !decision.records().isEmpty()) {
+            writtenMs = timeOf(now);
+        }
+        for (Reply reply : decision.replies()) {
+            if (reply instanceof Reply.Expired expired) {
+                log(expired);
+            }
+        }
+    }
+
+    private static void log(Reply.Expired expired) {
+        for (String groupId : expired.groupIds()) {
+            LOG.info(
+                    "consumer group {} expired, because it had no members and no commits: its positions are deleted",
+                    groupId);
+        }
+        if (expired.writers() > 0) {
+            LOG.info(
+                    "{} idle writers expired. Programs should close the writers that they no longer use",
+                    expired.writers());
+        }
+    }
+}

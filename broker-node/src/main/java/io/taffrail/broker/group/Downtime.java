@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
+
+/**
+ * Decisions that keep time without a coordinator out of every expiry (G13). A coordinator writes
+ * regularly while something can expire, so a longer gap in its log is time in which it did not run.
+ */
+public final class Downtime {
+    /** Time without a write after which a coordinator decides {@link Event.Running}. */
+    public static final long WRITE_EVERY_MS = Duration.ofMinutes(10).toMillis();
+
+    private Downtime() {}
+
+    static void running(Draft draft, Event.Running event) {
+        if (event.silentMs() > 2 * WRITE_EVERY_MS) {
+            postpone(draft, event.silentMs());
+        }
+        anyThatExpires(draft.table()).ifPresent(draft::write);
+    }
+
+    private static void postpone(Draft draft, long byMs) {
+        GroupTable table = draft.table();
+        LongUnaryOperator later =
+                usedMs -> Math.max(usedMs, Math.min(usedMs + byMs, draft.now().wallMs()));
+        for (String groupId : idleGroups(table).toList()) {
+            long sinceMs = later.applyAsLong(Timeouts.usedMs(table, groupId));
+            draft.put(
+                    groupId,
+                    table.group(groupId).orElseThrow().idleSince(OptionalLong.of(sinceMs)));
+        }
+        table.writers()
+                .all()
+                .forEach(
+                        (id, writer) ->
+                                draft.put(
+                                        id, writer.usedAt(later.applyAsLong(writer.usedTimeMs()))));
+    }
+
+    /** Returns a record that changes nothing. Every released build can read it. */
+    private static Optional<GroupRecord> anyThatExpires(GroupTable table) {
+        Optional<String> groupId = idleGroups(table).findFirst();
+        if (groupId.isPresent()) {
+            return Optional.of(new GroupRecord.OfGroup(groupId.get(), table.group(groupId.get())));
+        }
+        return table.writers().all().keySet().stream()
+                .findFirst()
+                .map(id -> new GroupRecord.OfWriter(id, table.writers().find(id)));
+    }
+
+    private static Stream<String> idleGroups(GroupTable table) {
+        return table.groupIds().stream()
+                .filter(groupId -> table.group(groupId).filter(Downtime::isIdle).isPresent());
+    }
+
+    private static boolean isIdle(GroupEntry group) {
+        return group.isSupported() && group.idleSinceMs().isPresent();
+    }
+}

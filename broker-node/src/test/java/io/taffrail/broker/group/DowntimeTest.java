@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Expiry counts only the time in which a coordinator ran (G13). */
+class DowntimeTest {
+    private static final String GROUP = GroupDriver.GROUP;
+
+    private final GroupDriver group = new GroupDriver();
+    private final PartitionId orders = new PartitionId(group.topic("orders", 1), 0);
+
+    private void use() {
+        assertThat(group.commit(new Progress("", orders, 0, GroupDriver.at(400), ""))).isEmpty();
+        group.decide(new Event.OpenWriter(1, new WriterTerms(GROUP, "", 0, "", 1)));
+    }
+
+    private Reply run(int days) {
+        group.wallMs += Duration.ofDays(days).toMillis();
+        group.nowMs += GroupDriver.TIMEOUTS.cleanUpMs();
+        return group.ask(new Event.Tick());
+    }
+
+    @Test
+    void groupsAndWritersKeepTheTimeThatTheyHadLeft() {
+        use();
+        assertThat(run(5)).isEqualTo(new Reply.Expired(List.of(), 0));
+        long downMs = Duration.ofDays(35).toMillis();
+        group.wallMs += downMs;
+        group.failOver();
+        group.decide(new Event.Running(downMs));
+        group.failOver();
+
+        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(), 0));
+        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(), 1));
+        assertThat(run(22)).isEqualTo(new Reply.Expired(List.of(), 0));
+        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(GROUP), 0));
+    }
+
+    @Test
+    void aRunningCoordinatorRepeatsOneRecordIfSomethingCanExpire() {
+        group.decide(new Event.Running(Downtime.WRITE_EVERY_MS));
+        assertThat(group.log).isEmpty();
+        use();
+        GroupTable before = group.state.table();
+
+        group.wallMs += Downtime.WRITE_EVERY_MS;
+        group.decide(new Event.Running(Downtime.WRITE_EVERY_MS));
+
+        assertThat(group.last.records()).hasSize(1);
+        assertThat(group.state.table()).isEqualTo(before);
+    }
+}
