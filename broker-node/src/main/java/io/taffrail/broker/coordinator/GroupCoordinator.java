@@ -80,6 +80,7 @@ final class GroupCoordinator {
     private final Map<Long, MemberStream> streams = new HashMap<>();
     private final PositionReview review;
     private final PendingMarkers markers;
+    private final MarkerWaits markerWaits = new MarkerWaits();
     private final ExpiryWatch expiry;
     private Subscription progress = () -> {};
     private CoordinatorState state;
@@ -169,6 +170,20 @@ final class GroupCoordinator {
         } catch (StatusRuntimeException e) {
             answer.completeExceptionally(e);
         }
+    }
+
+    /**
+     * Completes when the partitions have confirmed the commits of a group's replaced writers. Fails
+     * with a {@link StatusRuntimeException} if that takes too long.
+     */
+    CompletableFuture<Void> awaitMarkers(String groupId) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        environment.run(
+                () -> {
+                    markerWaits.add(state.table().writers().unsettled(groupId), time.ms(), done);
+                    ended.ifPresent(markerWaits::end);
+                });
+        return done;
     }
 
     /**
@@ -341,6 +356,7 @@ final class GroupCoordinator {
         }
         refused = false;
         outbox.expire(nowMs);
+        markerWaits.tick(state.table().writers(), nowMs);
         markers.tick(state.table().writers(), nowMs);
         markers.takeConfirmed().ifPresent(this::add);
         expiry.tick(time.now()).ifPresent(this::putFirst);
@@ -482,6 +498,7 @@ final class GroupCoordinator {
             warnIfGroupsWait(decision.next());
         }
         state = decision.next();
+        markerWaits.tick(state.table().writers(), now.ms());
         count(decision);
         decision.messages().forEach(message -> outbox.add(endOffset, () -> send(message)));
         holdUntilSent(tasks, decision);
@@ -668,6 +685,7 @@ final class GroupCoordinator {
         environment.memory().remove(state);
         progress.close();
         outbox.end(why);
+        markerWaits.end(why);
         deciding.forEach(task -> task.refuse(why));
         while (!waiting.isEmpty()) {
             waiting.remove().refuse(why);

@@ -95,6 +95,8 @@ final class GroupRecords {
                 .setReplaces(terms.replaces())
                 .setMemberId(terms.memberId())
                 .setTimeoutMs(terms.timeoutMs())
+                .setPrincipal(terms.principal().orElse(""))
+                .setInstanceId(terms.instanceId())
                 .setCommittedCount(writer.committedCount())
                 .setDigest(writer.digest())
                 .setClosedCause(writer.closedCause().orElse(""))
@@ -222,7 +224,9 @@ final class GroupRecords {
                         stored.getName(),
                         stored.getReplaces(),
                         stored.getMemberId(),
-                        stored.getTimeoutMs()),
+                        stored.getTimeoutMs(),
+                        GroupTranslator.unlessEmpty(stored.getPrincipal()),
+                        stored.getInstanceId()),
                 stored.getCommittedCount(),
                 stored.getDigest(),
                 GroupTranslator.unlessEmpty(stored.getClosedCause()),

@@ -52,7 +52,11 @@ final class WriterAnswers {
         Writer writer = request.getWriter();
         return switch (request.getRequestCase()) {
             case OPEN ->
-                    ask(new Event.OpenWriter(writer.getProducerId(), terms(request.getOpen())));
+                    open(
+                            new Event.OpenWriter(
+                                    writer.getProducerId(),
+                                    terms(request.getOpen(), principal),
+                                    request.getMayAlter()));
             case DECIDE ->
                     checks.check(request.getDecide().getPositionsList())
                             .thenCompose(
@@ -90,6 +94,23 @@ final class WriterAnswers {
         };
     }
 
+    /**
+     * Opens a writer. A new instance reads its state next, so it waits for the former one's commits
+     * (T2).
+     */
+    private CompletableFuture<WriterResponse> open(Event.OpenWriter event) {
+        WriterTerms terms = event.terms();
+        if (terms.name().isEmpty() || terms.replaces() != 0) {
+            return ask(event);
+        }
+        return ask(event)
+                .thenCompose(
+                        opened ->
+                                coordinator
+                                        .awaitMarkers(terms.groupId())
+                                        .thenApply(marked -> opened));
+    }
+
     private CompletableFuture<WriterResponse> ask(Event event) {
         return coordinator
                 .ask(event)
@@ -101,6 +122,8 @@ final class WriterAnswers {
         WriterResponse.Builder response = WriterResponse.newBuilder();
         if (reply instanceof Reply.Closed closed) {
             response.setCommittedCount(closed.committedCount());
+        } else if (reply instanceof Reply.OpenedBefore opened) {
+            response.setOpenedBefore(opened.writerId());
         } else if (reply instanceof Reply.Resolved resolved) {
             resolved.decided()
                     .forEach(
@@ -112,13 +135,15 @@ final class WriterAnswers {
         return response.build();
     }
 
-    private static WriterTerms terms(OpenWriterRequest open) {
+    private static WriterTerms terms(OpenWriterRequest open, Optional<String> principal) {
         return new WriterTerms(
                 open.getGroupId(),
                 open.getName(),
                 open.getReplaces(),
                 open.getMemberId(),
-                open.getTimeoutMs() == 0 ? USUAL_TIMEOUT_MS : open.getTimeoutMs());
+                open.getTimeoutMs() == 0 ? USUAL_TIMEOUT_MS : open.getTimeoutMs(),
+                principal,
+                open.getName().isEmpty() ? 0 : open.getInstanceId());
     }
 
     private static Event.Resolve.Question question(OpenShare open) {

@@ -103,8 +103,17 @@ public sealed interface Event {
     /** A client deletes a group. Answered with {@link Reply.Done} or {@link Reply.Refused}. */
     record Delete(String groupId, boolean validateOnly) implements Event {}
 
-    /** A client opens a writer. Answered with {@link Reply.Done} or {@link Reply.Refused}. */
-    record OpenWriter(long writerId, WriterTerms terms) implements Event {}
+    /**
+     * A client opens a writer. Answered with {@link Reply.Done}, {@link Reply.OpenedBefore} or
+     * {@link Reply.Refused}.
+     *
+     * @param mayAlter whether the client may end the writer of another principal
+     */
+    record OpenWriter(long writerId, WriterTerms terms, boolean mayAlter) implements Event {
+        public OpenWriter(long writerId, WriterTerms terms) {
+            this(writerId, terms, false);
+        }
+    }
 
     /** A client closes a writer. Answered with {@link Reply.Closed} or {@link Reply.Refused}. */
     record CloseWriter(String groupId, long writerId, String cause) implements Event {}

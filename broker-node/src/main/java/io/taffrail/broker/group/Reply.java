@@ -28,6 +28,9 @@ public sealed interface Reply {
         static final Leased NONE = new Leased(0, 0);
     }
 
+    /** An earlier attempt of the same call has opened this writer. */
+    record OpenedBefore(long writerId) implements Reply {}
+
     /** A writer is closed. Its transactions from {@code committedCount} on are aborted. */
     record Closed(int committedCount) implements Reply {}
 

@@ -58,6 +58,7 @@ final class Sizes {
                 + ofText(terms.groupId())
                 + ofText(terms.name())
                 + ofText(terms.memberId())
+                + ofText(terms.principal().orElse(""))
                 + (long) writer.unmarked().size() * SHARE;
     }
 

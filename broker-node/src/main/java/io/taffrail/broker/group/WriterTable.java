@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 import org.pcollections.PSet;
@@ -21,8 +21,16 @@ public final class WriterTable {
     private final PMap<Index, PSet<Long>> indexes;
     private final long bytes;
 
-    /** Key under which writers are found: a group, alone or with a name or a member. */
-    private record Index(String groupId, String name, String memberId) {}
+    /** Key under which writers are found. */
+    private sealed interface Index {}
+
+    private record OfGroup(String groupId) implements Index {}
+
+    private record OfName(String groupId, String name) implements Index {}
+
+    private record OfMember(String groupId, String memberId) implements Index {}
+
+    private record OfInstance(String groupId, long instanceId) implements Index {}
 
     private WriterTable(PMap<Long, WriterEntry> byId, PMap<Index, PSet<Long>> indexes, long bytes) {
         this.byId = byId;
@@ -46,12 +54,17 @@ public final class WriterTable {
 
     private static List<Index> indexesOf(WriterEntry writer) {
         WriterTerms terms = writer.terms();
-        return Stream.of(
-                        new Index(terms.groupId(), "", ""),
-                        new Index(terms.groupId(), terms.name(), ""),
-                        new Index(terms.groupId(), "", writer.isOpen() ? terms.memberId() : ""))
-                .distinct()
-                .toList();
+        List<Index> keys = new ArrayList<>(List.of(new OfGroup(terms.groupId())));
+        if (!terms.name().isEmpty()) {
+            keys.add(new OfName(terms.groupId(), terms.name()));
+        }
+        if (writer.isOpen() && !terms.memberId().isEmpty()) {
+            keys.add(new OfMember(terms.groupId(), terms.memberId()));
+        }
+        if (terms.instanceId() != 0) {
+            keys.add(new OfInstance(terms.groupId(), terms.instanceId()));
+        }
+        return keys;
     }
 
     private PMap<Index, PSet<Long>> moved(long id, List<Index> from, List<Index> to) {
@@ -81,19 +94,38 @@ public final class WriterTable {
     }
 
     public Set<Long> ofGroup(String groupId) {
-        return ids(new Index(groupId, "", ""));
+        return ids(new OfGroup(groupId));
     }
 
     /** Returns the writer that holds a name. */
     Optional<Long> named(String groupId, String name) {
-        return name.isEmpty()
-                ? Optional.empty()
-                : ids(new Index(groupId, name, "")).stream().findFirst();
+        return ids(new OfName(groupId, name)).stream().findFirst();
     }
 
     /** Returns the open writers of a member. */
     Set<Long> ofMember(String groupId, String memberId) {
-        return memberId.isEmpty() ? Set.of() : ids(new Index(groupId, "", memberId));
+        return ids(new OfMember(groupId, memberId));
+    }
+
+    /** Returns whether a process has had a writer that is not forgotten. */
+    boolean knowsInstance(String groupId, long instanceId) {
+        return !ids(new OfInstance(groupId, instanceId)).isEmpty();
+    }
+
+    /**
+     * Returns the closed writers of a group that may have lost a name, and whose markers are not
+     * all confirmed.
+     */
+    public List<Long> unsettled(String groupId) {
+        return ofGroup(groupId).stream()
+                .filter(
+                        id -> {
+                            WriterEntry writer = byId.get(id);
+                            return !writer.isOpen()
+                                    && writer.terms().name().isEmpty()
+                                    && !writer.unmarked().isEmpty();
+                        })
+                .toList();
     }
 
     private Set<Long> ids(Index index) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import java.util.Optional;
+
 /**
  * Terms on which a writer was opened.
  *
@@ -8,11 +10,28 @@ package io.taffrail.broker.group;
  * @param replaces id of the writer that its process had before, or 0
  * @param memberId member whose removal closes the writer, or empty
  * @param timeoutMs time for which a partition may see one of its transactions open (T8)
+ * @param principal proven name of the client, if it is known
+ * @param instanceId number that its process sends in each call, or 0
  */
 public record WriterTerms(
-        String groupId, String name, long replaces, String memberId, int timeoutMs) {
+        String groupId,
+        String name,
+        long replaces,
+        String memberId,
+        int timeoutMs,
+        Optional<String> principal,
+        long instanceId) {
+
+    /** Creates the terms of a writer without a known principal and instance. */
+    public WriterTerms(String groupId, String name, long replaces, String memberId, int timeoutMs) {
+        this(groupId, name, replaces, memberId, timeoutMs, Optional.empty(), 0);
+    }
 
     WriterTerms withoutName() {
-        return new WriterTerms(groupId, "", replaces, memberId, timeoutMs);
+        return new WriterTerms(groupId, "", replaces, memberId, timeoutMs, principal, instanceId);
+    }
+
+    WriterTerms withoutOwner() {
+        return new WriterTerms(groupId, name, replaces, memberId, timeoutMs);
     }
 }

@@ -19,15 +19,19 @@ final class Writers {
     private Writers() {}
 
     static Reply open(Draft draft, Event.OpenWriter event) {
-        WriterTerms terms = event.terms();
+        WriterTerms terms =
+                WriterNames.haveOwners(draft) ? event.terms() : event.terms().withoutOwner();
         if (draft.table().writers().find(event.writerId()).isPresent()) {
             return new Reply.Done(); // the message was repeated
         }
+        Optional<Reply> objection = WriterNames.objection(draft, terms, event.mayAlter());
+        if (objection.isPresent()) {
+            return objection.get();
+        }
         WriterEntry opened = WriterEntry.opened(terms, draft.now().wallMs());
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, terms.groupId())
-                        .or(() -> fenced(draft, terms))
-                        .or(() -> makeRoom(draft, opened));
+                Coordinator.unusable(draft, terms.groupId()).or(() -> makeRoom(draft, opened));
+
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
         }
@@ -46,27 +50,6 @@ final class Writers {
                                                 .withoutName()));
         draft.put(event.writerId(), opened);
         return new Reply.Done();
-    }
-
-    /**
-     * Refuses a process that reopens after another one has taken its name. The holder may also be
-     * from an earlier attempt of this call, whose answer was lost.
-     */
-    private static Optional<LogFailure> fenced(Draft draft, WriterTerms terms) {
-        return draft.table()
-                .writers()
-                .named(terms.groupId(), terms.name())
-                .filter(
-                        holder ->
-                                terms.replaces() != 0
-                                        && terms.replaces() != holder
-                                        && terms.replaces()
-                                                != entry(draft, holder).terms().replaces())
-                .map(
-                        holder ->
-                                LogFailure.of(
-                                        LogError.PRODUCER_FENCED,
-                                        "another instance has taken the writer's name: stop this one"));
     }
 
     /** Forgets the oldest closed writer if the group is full. Returns why there is no room. */
@@ -135,7 +118,9 @@ final class Writers {
             if (writer.isOpen() && unusedMs > IDLE_AFTER_MS) {
                 close(draft, each.getKey(), "IDLE");
                 idle++;
-            } else if (writer.mayBeForgotten() && unusedMs > FORGET_AFTER_MS) {
+            } else if (writer.mayBeForgotten()
+                    && writer.terms().name().isEmpty()
+                    && unusedMs > FORGET_AFTER_MS) {
                 draft.forgetWriter(each.getKey());
             }
         }

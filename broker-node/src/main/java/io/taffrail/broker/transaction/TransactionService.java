@@ -22,13 +22,17 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.produce.TransactionWrites;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.share.ShareLeaders;
 import io.taffrail.broker.share.ShareListing;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
 import io.taffrail.model.batch.WriterIds;
 import java.util.List;
 import java.util.Optional;
@@ -162,30 +166,51 @@ public final class TransactionService {
             TransactionRules.checkId(request.getReplaces(), "replaces");
             environment.writes.requireOwn(request.getReplaces());
         }
+        CallRights caller = CallRights.current();
         return environment
                 .writes
                 .newWriterId(GroupTopic.partitionOf(request.getGroupId()))
-                .thenCompose(
-                        id -> {
-                            Writer writer =
-                                    Writer.newBuilder()
-                                            .setGroupId(request.getGroupId())
-                                            .setProducerId(id)
-                                            .build();
-                            return ask(writer, WriterRequest.newBuilder().setOpen(request))
-                                    .thenApply(
-                                            opened ->
-                                                    OpenWriterResponse.newBuilder()
-                                                            .setWriter(writer)
-                                                            .build());
-                        });
+                .thenCompose(id -> openAs(id, request, caller))
+                .whenComplete((opened, thrown) -> auditDenial(thrown, caller));
+    }
+
+    private CompletableFuture<OpenWriterResponse> openAs(
+            long id, OpenWriterRequest request, CallRights caller) {
+        Writer.Builder writer =
+                Writer.newBuilder().setGroupId(request.getGroupId()).setProducerId(id);
+        boolean mayAlter =
+                caller.rights()
+                        .get()
+                        .allows(Permission.onGroup(Operation.ALTER, request.getGroupId()));
+        return ask(
+                        writer.build(),
+                        WriterRequest.newBuilder().setOpen(request).setMayAlter(mayAlter),
+                        caller.principal())
+                .thenApply(
+                        opened ->
+                                writer.setProducerId(
+                                        opened.getOpenedBefore() == 0
+                                                ? id
+                                                : opened.getOpenedBefore()))
+                .thenApply(opened -> OpenWriterResponse.newBuilder().setWriter(opened).build());
+    }
+
+    private static void auditDenial(Throwable thrown, CallRights caller) {
+        Optional.ofNullable(thrown)
+                .map(TransactionService::asStatus)
+                .flatMap(StatusTranslator::fromException)
+                .filter(why -> why.error() == LogError.ACCESS_DENIED)
+                .ifPresent(caller.onRefusal());
     }
 
     private CompletableFuture<CloseWriterResponse> close(CloseWriterRequest request)
             throws RefusedException {
         TransactionRules.check(request.getWriter());
         environment.writes.requireOwn(request.getWriter().getProducerId());
-        return ask(request.getWriter(), WriterRequest.newBuilder().setClose("CLOSED"))
+        return ask(
+                        request.getWriter(),
+                        WriterRequest.newBuilder().setClose("CLOSED"),
+                        Optional.empty())
                 .thenApply(
                         closed -> {
                             closedWriters.add(request.getWriter());
@@ -195,10 +220,11 @@ public final class TransactionService {
                         });
     }
 
-    private CompletableFuture<WriterResponse> ask(Writer writer, WriterRequest.Builder request) {
+    private CompletableFuture<WriterResponse> ask(
+            Writer writer, WriterRequest.Builder request, Optional<String> principal) {
         return environment.coordinators.ask(
                 WriterIds.coordinatorOf(writer.getProducerId()),
                 request.setWriter(writer).build(),
-                Optional.empty());
+                principal);
     }
 }

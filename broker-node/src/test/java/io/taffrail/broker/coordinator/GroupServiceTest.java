@@ -13,6 +13,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.StatusProto;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.WriterRequest;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.DescribeGroupRequest;
@@ -42,7 +43,10 @@ import io.taffrail.broker.group.GroupEntry;
 import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.group.Share;
 import io.taffrail.broker.group.UnknownFields;
+import io.taffrail.broker.group.WriterEntry;
+import io.taffrail.broker.group.WriterTerms;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.replication.PartitionLookup;
@@ -56,11 +60,13 @@ import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
+import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.batch.WriterIds;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -798,5 +804,43 @@ class GroupServiceTest {
         assertThat(stored.writtenMs()).isGreaterThanOrEqualTo(startMs);
         assertThat(stored.table().group("idle").orElseThrow().idleSinceMs().orElseThrow())
                 .isGreaterThanOrEqualTo(startMs);
+    }
+
+    @Test
+    void aNewInstanceWaitsForTheMarkersOfTheFormerOne() throws Exception {
+        Share share =
+                new Share(
+                        0,
+                        new PartitionId(SampleCluster.topicId(TOPIC), 0),
+                        new ConfirmedShare(1, 0, 0));
+        WriterTerms terms = new WriterTerms(GROUP, "only", 0, "", 1, Optional.of("cert:a"), 77);
+        WriterEntry former =
+                new WriterEntry(
+                        terms, 1, "", Optional.empty(), 0, List.of(share), UnknownFields.NONE);
+        long formerId = WriterIds.of(0, 0, 1);
+        restartWith(new GroupRecord.OfWriter(formerId, Optional.of(former)));
+        assertThat(
+                        GroupLog.read(leader, 1)
+                                .table()
+                                .writers()
+                                .find(formerId)
+                                .map(WriterEntry::terms))
+                .contains(terms);
+        WriterRequest.Builder request = WriterRequest.newBuilder();
+        request.getWriterBuilder().setProducerId(formerId + 1);
+        request.getOpenBuilder().setGroupId(GROUP).setName("only");
+
+        var opened =
+                service.writers()
+                        .ask(GroupTopic.partitionOf(GROUP), request.build(), Optional.empty());
+        await(
+                groups.commit(
+                        commitWithEpoch(GroupPosition.newBuilder().setTopic(TOPIC).build(), 2),
+                        Optional.empty()));
+        assertThatThrownBy(() -> opened.get(50, TimeUnit.MILLISECONDS))
+                .isInstanceOf(TimeoutException.class);
+
+        cluster.apply(new MetadataChange.TopicDeleted(SampleCluster.topicId(TOPIC)));
+        assertThat(opened).succeedsWithin(Duration.ofSeconds(10));
     }
 }

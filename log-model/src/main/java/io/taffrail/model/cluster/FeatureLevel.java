@@ -55,6 +55,11 @@ public final class FeatureLevel {
     /** Level with leases of groups, and with commits that move a position back (G8, G19). */
     public static final int GROUP_LEASES = 3;
 
+    /**
+     * Level at which writers store their principal and instance, and names outlast writers (T2).
+     */
+    public static final int WRITER_OWNERS = 4;
+
     /** Highest level that this software supports. */
     public static final int MAX = 4;
 

@@ -140,4 +140,20 @@ class WritersIT {
 
         assertThat(storedRecords()).isEqualTo(before);
     }
+
+    @Test
+    void aRepeatedCallOfAnInstanceGetsTheSameWriter() {
+        commit(open(), 0);
+        OpenWriterRequest request =
+                OpenWriterRequest.newBuilder()
+                        .setGroupId(name)
+                        .setName("only")
+                        .setInstanceId(7)
+                        .build();
+        Writer writer = stub.openWriter(request).getWriter();
+
+        assertThat(log.read()).as("the commit of the former instance").hasSize(1);
+        assertThat(stub.openWriter(request).getWriter()).isEqualTo(writer);
+        commit(writer, 0);
+    }
 }

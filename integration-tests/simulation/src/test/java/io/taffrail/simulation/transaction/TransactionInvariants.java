@@ -73,7 +73,9 @@ final class TransactionInvariants {
 
     /** Called for each batch of the coordinator's log, once it is committed. */
     void committed(ModelGroup.Batch batch) {
-        if (batch.cause() instanceof Event.OpenWriter open) {
+        if (batch.cause() instanceof Event.OpenWriter open
+                && batch.records().stream()
+                        .anyMatch(record -> record.key().equals(open.writerId()))) {
             opened(open.writerId(), open.terms());
         }
         batch.committed().ifPresent(this::committed);

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.util.Optional;
+
+/** Decisions about which process may take the name of a writer (T2). */
+final class WriterNames {
+    private WriterNames() {}
+
+    static boolean haveOwners(Draft draft) {
+        return draft.metadata().featureLevel() >= FeatureLevel.WRITER_OWNERS;
+    }
+
+    /** Returns the answer to a call that must open no writer, or empty if it may take its name. */
+    static Optional<Reply> objection(Draft draft, WriterTerms terms, boolean mayAlter) {
+        if (terms.name().isEmpty()) {
+            return Optional.empty();
+        }
+        WriterTable writers = draft.table().writers();
+        Optional<Long> holderId = writers.named(terms.groupId(), terms.name());
+        if (holderId.isEmpty()) {
+            // Below the level, a coordinator of an older build forgets names after an hour.
+            return haveOwners(draft)
+                            && terms.replaces() != 0
+                            && writers.find(terms.replaces()).filter(WriterEntry::isOpen).isEmpty()
+                    ? fenced(
+                            draft,
+                            terms,
+                            "the writer's name was forgotten, so another instance may have used it: restart this one")
+                    : Optional.empty();
+        }
+        WriterEntry holder = writers.find(holderId.get()).orElseThrow();
+        if (isRepeated(terms, holder.terms())) {
+            return Optional.of(new Reply.OpenedBefore(holderId.get()));
+        }
+        if (terms.replaces() != holderId.get() && isOvertaken(writers, terms, holder.terms())) {
+            return fenced(
+                    draft, terms, "another instance has taken the writer's name: stop this one");
+        }
+        return holder.isOpen()
+                        && !mayAlter
+                        && Principals.differ(terms.principal(), holder.terms().principal())
+                ? Optional.of(denied(terms))
+                : Optional.empty();
+    }
+
+    private static boolean isRepeated(WriterTerms call, WriterTerms holder) {
+        return call.instanceId() != 0
+                && call.instanceId() == holder.instanceId()
+                && call.replaces() == holder.replaces()
+                && call.principal().equals(holder.principal());
+    }
+
+    /**
+     * Returns whether the holder began after the call. Without an instance id, each attempt of a
+     * call opens a writer. So the holder may also be from another attempt of this call, or of the
+     * caller's previous one.
+     */
+    private static boolean isOvertaken(WriterTable writers, WriterTerms call, WriterTerms holder) {
+        if (call.replaces() == 0) {
+            return writers.knowsInstance(call.groupId(), call.instanceId());
+        }
+        long previous =
+                writers.find(call.replaces()).map(last -> last.terms().replaces()).orElse(0L);
+        return holder.replaces() == 0
+                || (holder.replaces() != call.replaces() && holder.replaces() != previous);
+    }
+
+    private static Optional<Reply> fenced(Draft draft, WriterTerms terms, String why) {
+        if (terms.replaces() != 0 && draft.table().writers().find(terms.replaces()).isEmpty()) {
+            // A former coordinator, which lacks the newer writers, cannot commit this.
+            draft.forgetWriter(terms.replaces());
+        }
+        return Optional.of(new Reply.Refused(LogFailure.of(LogError.PRODUCER_FENCED, why)));
+    }
+
+    private static Reply denied(WriterTerms terms) {
+        return new Reply.Refused(
+                LogFailure.of(
+                                LogError.ACCESS_DENIED,
+                                "another principal has an open writer with this name in group %s: choose another name, or let an operator close it with 'taffrail transaction abort'"
+                                        .formatted(terms.groupId()))
+                        .with("principal", terms.principal().orElseThrow()));
+    }
+}

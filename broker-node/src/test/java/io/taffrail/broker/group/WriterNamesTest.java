@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.util.Optional;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Decisions about which process holds a name (T2). */
+class WriterNamesTest {
+    private static final String GROUP = GroupDriver.GROUP;
+
+    private final GroupDriver group = new GroupDriver();
+
+    @BeforeEach
+    void finalizeUpgrade() {
+        group.featureLevel(FeatureLevel.WRITER_OWNERS);
+    }
+
+    private static WriterTerms terms(long replaces, String principal, long instance) {
+        return new WriterTerms(GROUP, "only", replaces, "", 1, Optional.of(principal), instance);
+    }
+
+    /** Returns the id of the writer that the caller gets, or the error. */
+    private Object open(long id, long replaces, long instance) {
+        return open(new Event.OpenWriter(id, terms(replaces, "shop", instance)));
+    }
+
+    private Object open(Event.OpenWriter event) {
+        GroupTable before = group.state.table();
+        Reply reply = group.ask(event);
+        if (reply instanceof Reply.Refused refused) {
+            assertThat(group.state.table()).isEqualTo(before);
+            return refused.failure().error();
+        }
+        return reply instanceof Reply.OpenedBefore opened ? opened.writerId() : event.writerId();
+    }
+
+    @Test
+    void aDelayedAttemptFencesNeitherItsOwnInstanceNorALaterOne() {
+        assertThat(open(1, 0, 77)).isEqualTo(1L);
+        assertThat(open(2, 0, 77)).isEqualTo(1L);
+        assertThat(open(3, 1, 77)).isEqualTo(3L);
+        assertThat(open(4, 1, 77)).isEqualTo(3L);
+        assertThat(open(5, 0, 77)).isEqualTo(LogError.PRODUCER_FENCED);
+        assertThat(open(6, 0, 88)).isEqualTo(6L);
+        assertThat(open(7, 0, 77)).isEqualTo(LogError.PRODUCER_FENCED);
+        assertThat(open(8, 3, 77)).isEqualTo(LogError.PRODUCER_FENCED);
+    }
+
+    @Test
+    void aClientWithoutAnInstanceIdSurvivesADelayedAttemptToReopen() {
+        open(1, 0, 0);
+        open(2, 1, 0);
+        open(3, 1, 0);
+
+        assertThat(open(4, 2, 0)).isEqualTo(4L);
+    }
+
+    @Test
+    void aFencedProcessStaysOutLongAfterItsSuccessorHasClosed() {
+        open(1, 0, 0);
+        open(2, 0, 0);
+        group.decide(new Event.CloseWriter(GROUP, 2, "CLOSED"));
+        group.wallMs += 10 * Writers.IDLE_AFTER_MS;
+        group.pass(GroupDriver.TIMEOUTS.cleanUpMs());
+
+        assertThat(open(3, 1, 0)).isEqualTo(LogError.PRODUCER_FENCED);
+        assertThat(open(4, 2, 0)).isEqualTo(4L);
+    }
+
+    @Test
+    void onlyANewProcessTakesAForgottenName() {
+        assertThat(open(2, 1, 0)).isEqualTo(LogError.PRODUCER_FENCED);
+        assertThat(group.last.records()).as("the proof that it still leads").hasSize(1);
+        assertThat(open(3, 0, 0)).isEqualTo(3L);
+    }
+
+    @Test
+    void anotherPrincipalTakesANameOnlyIfItIsClosedOrItMayAlterTheGroup() {
+        open(1, 0, 77);
+        group.failOver();
+
+        assertThat(open(new Event.OpenWriter(2, terms(0, "other", 88))))
+                .isEqualTo(LogError.ACCESS_DENIED);
+        assertThat(open(new Event.OpenWriter(3, terms(0, "admin", 0), true))).isEqualTo(3L);
+        group.decide(new Event.CloseWriter(GROUP, 3, "OPERATOR"));
+        assertThat(open(new Event.OpenWriter(4, terms(0, "other", 88)))).isEqualTo(4L);
+    }
+
+    @Test
+    void aClusterThatIsNotFinalizedStoresNothingNew() {
+        GroupDriver older = new GroupDriver();
+        older.featureLevel(FeatureLevel.WRITER_OWNERS - 1);
+
+        older.decide(new Event.OpenWriter(2, terms(1, "shop", 77)));
+
+        assertThat(older.state.table().writers().find(2).map(WriterEntry::terms))
+                .contains(new WriterTerms(GROUP, "only", 1, "", 1));
+    }
+}
