@@ -20,6 +20,7 @@ public final class GroupMemory {
     private long requestBytes;
     private long storedBytes;
     private long memberBytes;
+    private long writerBytes; // part of storedBytes
 
     /** Use of one share, for metrics. */
     public record Part(String name, long bytes, long limitBytes) {}
@@ -31,6 +32,7 @@ public final class GroupMemory {
     synchronized List<Part> parts() {
         return List.of(
                 new Part("stored", storedBytes, limits.storedBytes()),
+                new Part("writers", writerBytes, limits.writerBytes()),
                 new Part("members", memberBytes, limits.memberBytes()),
                 new Part("requests", requestBytes, limits.requestBytes()));
     }
@@ -40,11 +42,13 @@ public final class GroupMemory {
     synchronized void add(CoordinatorState state) {
         storedBytes += state.table().bytes();
         memberBytes += state.memberBytes();
+        writerBytes += state.table().writers().bytes();
     }
 
     synchronized void remove(CoordinatorState state) {
         storedBytes -= state.table().bytes();
         memberBytes -= state.memberBytes();
+        writerBytes -= state.table().writers().bytes();
     }
 
     synchronized void replace(CoordinatorState before, CoordinatorState after) {
@@ -54,7 +58,7 @@ public final class GroupMemory {
 
     /** Sets memory aside for the positions that a query will find. */
     Lease reserve(StartQuery query) {
-        return reserve(query.bytes(), 0);
+        return reserve(query.bytes(), 0, 0);
     }
 
     /**
@@ -67,23 +71,29 @@ public final class GroupMemory {
                         - before.table().bytes()
                         + decision.queries().stream().mapToLong(StartQuery::bytes).sum();
         long members = decision.next().memberBytes() - before.memberBytes();
-        return reserve(Math.max(0, stored), Math.max(0, members));
+        long writers = decision.next().table().writers().bytes() - before.table().writers().bytes();
+        return reserve(Math.max(0, stored), Math.max(0, members), Math.max(0, writers));
     }
 
-    private synchronized Lease reserve(long stored, long members) {
+    private synchronized Lease reserve(long stored, long members, long writers) {
         storedBytes += stored;
         memberBytes += members;
+        writerBytes += writers;
         return new Lease(
                 () -> {
                     storedBytes -= stored;
                     memberBytes -= members;
+                    writerBytes -= writers;
                 });
     }
 
     /** Returns the room for a decision about a state that was added. */
     synchronized Room roomFor(CoordinatorState state) {
         return new Room(
-                limits, storedBytes - state.table().bytes(), memberBytes - state.memberBytes());
+                limits,
+                storedBytes - state.table().bytes(),
+                memberBytes - state.memberBytes(),
+                writerBytes - state.table().writers().bytes());
     }
 
     // Requests in progress

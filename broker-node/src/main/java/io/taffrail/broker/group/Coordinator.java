@@ -78,10 +78,11 @@ public final class Coordinator {
 
     private static Reply delete(Draft draft, Event.Delete event) {
         String groupId = event.groupId();
-        if (draft.table().group(groupId).isEmpty()) {
+        if (draft.table().group(groupId).isEmpty()
+                && draft.table().writers().ofGroup(groupId).isEmpty()) {
             return new Reply.Refused(unknown(groupId));
         }
-        if (!draft.table().group(groupId).get().isSupported()) {
+        if (draft.table().group(groupId).filter(group -> !group.isSupported()).isPresent()) {
             return new Reply.Refused(wrongKind(groupId));
         }
         Optional<LogFailure> leased = Leases.refusal(draft, groupId, LogError.GROUP_NOT_EMPTY);
@@ -97,6 +98,7 @@ public final class Coordinator {
                                     .formatted(groupId, members)));
         }
         if (!event.validateOnly()) {
+            Writers.deleteOfGroup(draft, groupId);
             draft.delete(groupId);
         }
         return new Reply.Done();

@@ -86,6 +86,10 @@ final class Draft {
         return room.otherStoredBytes() + table.bytes() + soughtBytes;
     }
 
+    long writerBytesOfBroker() {
+        return room.otherWriterBytes() + table.writers().bytes();
+    }
+
     long memberBytesOfBroker() {
         return room.otherMemberBytes() + memberBytes;
     }

@@ -19,6 +19,16 @@ public record GroupLimits(long maxBytes) {
         return maxBytes / 2;
     }
 
+    /** Returns the part of {@link #storedBytes} that writers may take. */
+    public long writerBytes() {
+        return storedBytes() / 2;
+    }
+
+    /** Returns the part of a share that is open to all. The rest is a reserve. */
+    public static long withoutReserve(long shareBytes) {
+        return shareBytes / 4 * 3;
+    }
+
     /** Returns the share of members. */
     public long memberBytes() {
         return maxBytes / 4;

@@ -21,7 +21,8 @@ final class Growth {
         GroupLimits limits = draft.limits();
         boolean exists = draft.table().group(groupId).isPresent();
         long growth = exists ? bytes : bytes + Sizes.ofGroup(groupId, List.of());
-        long limit = exists ? limits.storedBytes() : limits.storedBytes() / 4 * 3;
+        long limit =
+                exists ? limits.storedBytes() : GroupLimits.withoutReserve(limits.storedBytes());
         return growth <= 0 || draft.storedBytesOfBroker() + growth <= limit
                 ? Optional.empty()
                 : Optional.of(

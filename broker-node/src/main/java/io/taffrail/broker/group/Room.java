@@ -7,5 +7,7 @@ package io.taffrail.broker.group;
  * @param otherStoredBytes stored state of the other coordinators, and all positions that leaders
  *     are being asked for
  * @param otherMemberBytes members of the other coordinators
+ * @param otherWriterBytes writers of the other coordinators, which are part of their stored state
  */
-public record Room(GroupLimits limits, long otherStoredBytes, long otherMemberBytes) {}
+public record Room(
+        GroupLimits limits, long otherStoredBytes, long otherMemberBytes, long otherWriterBytes) {}

@@ -21,7 +21,7 @@ final class Sizes {
     private static final int TOPIC = 128;
 
     /** Writer with its digest and its entries in the indexes. */
-    private static final int WRITER = 1_024;
+    static final int WRITER = 1_024;
 
     /** Share that waits for its marker. */
     static final int SHARE = 128;

@@ -88,10 +88,11 @@ final class Transactions {
                             "%d shares of earlier transactions wait for their partitions; check the cluster's health"
                                     .formatted(writer.unmarked().size())));
         }
-        return Growth.ofStored(
-                draft,
-                event.groupId(),
-                Moves.growth(draft, event) + (long) event.shares().size() * Sizes.SHARE);
+        Optional<LogFailure> ofPositions =
+                event.moves().isEmpty()
+                        ? Optional.empty()
+                        : Growth.ofStored(draft, event.groupId(), Moves.growth(draft, event));
+        return ofPositions.or(() -> WriterRoom.ofShares(draft, event.shares().size()));
     }
 
     private static Reply aborted(String cause, String why) {

@@ -15,11 +15,12 @@ import org.pcollections.TreePSet;
 
 /** Writers in the coordinator's log: the last value of each. Immutable. */
 public final class WriterTable {
-    static final WriterTable EMPTY = new WriterTable(TreePMap.empty(), HashTreePMap.empty(), 0);
+    static final WriterTable EMPTY = new WriterTable(TreePMap.empty(), HashTreePMap.empty(), 0, 0);
 
     private final PMap<Long, WriterEntry> byId;
     private final PMap<Index, PSet<Long>> indexes;
     private final long bytes;
+    private final int unmarkedCount;
 
     /** Key under which writers are found. */
     private sealed interface Index {}
@@ -30,12 +31,19 @@ public final class WriterTable {
 
     private record OfMember(String groupId, String memberId) implements Index {}
 
+    private record OfPrincipal(String principal) implements Index {}
+
     private record OfInstance(String groupId, long instanceId) implements Index {}
 
-    private WriterTable(PMap<Long, WriterEntry> byId, PMap<Index, PSet<Long>> indexes, long bytes) {
+    private WriterTable(
+            PMap<Long, WriterEntry> byId,
+            PMap<Index, PSet<Long>> indexes,
+            long bytes,
+            int unmarkedCount) {
         this.byId = byId;
         this.indexes = indexes;
         this.bytes = bytes;
+        this.unmarkedCount = unmarkedCount;
     }
 
     WriterTable apply(GroupRecord.OfWriter record) {
@@ -49,7 +57,10 @@ public final class WriterTable {
                 from.equals(to) ? indexes : moved(id, from, to),
                 bytes
                         + after.map(Sizes::ofWriter).orElse(0L)
-                        - before.map(Sizes::ofWriter).orElse(0L));
+                        - before.map(Sizes::ofWriter).orElse(0L),
+                unmarkedCount
+                        + after.map(writer -> writer.unmarked().size()).orElse(0)
+                        - before.map(writer -> writer.unmarked().size()).orElse(0));
     }
 
     private static List<Index> indexesOf(WriterEntry writer) {
@@ -64,6 +75,7 @@ public final class WriterTable {
         if (terms.instanceId() != 0) {
             keys.add(new OfInstance(terms.groupId(), terms.instanceId()));
         }
+        terms.principal().map(OfPrincipal::new).ifPresent(keys::add);
         return keys;
     }
 
@@ -132,7 +144,21 @@ public final class WriterTable {
         return indexes.getOrDefault(index, TreePSet.empty());
     }
 
-    long bytes() {
+    /** Returns the number of writers of the same principal or, without one, of the same group. */
+    int countOfOwner(WriterTerms terms) {
+        return ids(terms.principal()
+                        .<Index>map(OfPrincipal::new)
+                        .orElse(new OfGroup(terms.groupId())))
+                .size();
+    }
+
+    /** Returns the number of shares that wait for their markers. */
+    int unmarkedCount() {
+        return unmarkedCount;
+    }
+
+    /** Returns an estimate of the heap that the writers occupy. */
+    public long bytes() {
         return bytes;
     }
 

@@ -5,7 +5,6 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.WriterIds;
 import java.time.Duration;
-import java.util.Comparator;
 import java.util.Optional;
 
 /** Decisions that open, close and forget writers (T2, T9). */
@@ -30,7 +29,8 @@ final class Writers {
         }
         WriterEntry opened = WriterEntry.opened(terms, draft.now().wallMs());
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, terms.groupId()).or(() -> makeRoom(draft, opened));
+                Coordinator.unusable(draft, terms.groupId())
+                        .or(() -> WriterRoom.make(draft, opened));
 
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
@@ -50,29 +50,6 @@ final class Writers {
                                                 .withoutName()));
         draft.put(event.writerId(), opened);
         return new Reply.Done();
-    }
-
-    /** Forgets the oldest closed writer if the group is full. Returns why there is no room. */
-    private static Optional<LogFailure> makeRoom(Draft draft, WriterEntry opened) {
-        String groupId = opened.terms().groupId();
-        if (refusalOfGrowth(draft, opened).isPresent()) {
-            draft.table().writers().ofGroup(groupId).stream()
-                    .filter(id -> entry(draft, id).mayBeForgotten())
-                    .min(Comparator.comparingLong(id -> entry(draft, id).usedTimeMs()))
-                    .ifPresent(draft::forgetWriter);
-        }
-        return refusalOfGrowth(draft, opened);
-    }
-
-    private static Optional<LogFailure> refusalOfGrowth(Draft draft, WriterEntry opened) {
-        String groupId = opened.terms().groupId();
-        return draft.table().writers().ofGroup(groupId).size() >= MAX_IN_GROUP
-                ? Optional.of(
-                        LogFailure.of(
-                                LogError.OVERLOADED,
-                                "group %s has %d open writers: use each for many transactions, and close it"
-                                        .formatted(groupId, MAX_IN_GROUP)))
-                : Growth.ofStored(draft, groupId, Sizes.ofWriter(opened));
     }
 
     static Reply close(Draft draft, Event.CloseWriter event) {
@@ -97,6 +74,20 @@ final class Writers {
                 .forEach(id -> close(draft, id, "MEMBER_REMOVED"));
     }
 
+    /**
+     * Forgets the closed writers of a deleted group. Closes the open ones, whose programs still
+     * need their outcomes.
+     */
+    static void deleteOfGroup(Draft draft, String groupId) {
+        for (long id : draft.table().writers().ofGroup(groupId)) {
+            if (entry(draft, id).mayBeForgotten()) {
+                draft.forgetWriter(id);
+            } else {
+                close(draft, id, "OPERATOR");
+            }
+        }
+    }
+
     /** Returns the answer about a writer that the group lacks. It must not say "aborted" (T9). */
     static Reply unknown(Draft draft, String groupId, long writerId) {
         if (draft.table().writers().find(writerId).isEmpty()) {
@@ -105,7 +96,7 @@ final class Writers {
         return new Reply.Refused(
                 LogFailure.of(
                         LogError.UNKNOWN_PRODUCER,
-                        "group %s has no writer %s; closed ones are forgotten after an hour"
+                        "group %s has no writer %s; closed ones are forgotten after an hour, and unused ones when memory is short"
                                 .formatted(groupId, WriterIds.format(writerId))));
     }
 
@@ -124,7 +115,7 @@ final class Writers {
                 draft.forgetWriter(each.getKey());
             }
         }
-        return idle;
+        return idle + WriterRoom.drain(draft);
     }
 
     private static WriterEntry entry(Draft draft, long writerId) {

@@ -52,7 +52,7 @@ final class GroupMetrics implements MultiCollector {
                         latest.unlisted()),
                 memory(
                         "taffrail_group_memory_bytes",
-                        "Estimated memory of consumer groups: stored, members or requests",
+                        "Estimated memory of consumer groups: stored, writers (a part of stored), members or requests",
                         GroupMemory.Part::bytes),
                 memory(
                         "taffrail_group_memory_limit_bytes",

@@ -52,7 +52,7 @@ class GroupDescriptionsTest {
                         List.of(new Event.Lease("billing", "gateway", 0, false, report)),
                         now,
                         GroupTimeouts.DEFAULT,
-                        new Room(new GroupLimits(1 << 20), 0, 0))
+                        new Room(new GroupLimits(1 << 20), 0, 0, 0))
                 .next();
     }
 

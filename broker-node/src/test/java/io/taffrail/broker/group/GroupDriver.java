@@ -77,7 +77,7 @@ final class GroupDriver {
     final List<StartQuery> openQueries = new ArrayList<>();
     boolean leadersAnswer = true;
     long startOffset;
-    Room room = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0);
+    Room room = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
     long wallMs = 1_000_000_000_000L;
     CoordinatorState state;
     Decision last;

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 /** Tests of the limits for groups and members (G18). */
 class GrowthTest {
     private static final GroupLimits LIMITS = new GroupLimits(1 << 20);
-    private static final Room FREE = new Room(LIMITS, 0, 0);
-    private static final Room TOO_MUCH_STORED = new Room(LIMITS, 10 << 20, 0);
+    private static final Room FREE = new Room(LIMITS, 0, 0, 0);
+    private static final Room TOO_MUCH_STORED = new Room(LIMITS, 10 << 20, 0, 0);
 
     private final GroupDriver group = new GroupDriver();
     private final PartitionId orders = new PartitionId(group.topic("orders", 1), 0);
@@ -34,7 +34,7 @@ class GrowthTest {
 
     @Test
     void noCallCreatesAGroupInTheLastQuarter() {
-        group.room = new Room(LIMITS, LIMITS.storedBytes() / 4 * 3, 0);
+        group.room = new Room(LIMITS, LIMITS.storedBytes() / 4 * 3, 0, 0);
         assertNamesTheSetting(group.commit(progress(0, 1, 0)));
         assertNamesTheSetting(group.join("~m", "orders").endedBecause);
         Reply reset = group.ask(new Event.Reset(GROUP, Map.of(orders, at(1)), false));
@@ -77,7 +77,7 @@ class GrowthTest {
     void anOwnerReturnsToAFullBrokerThatRefusesNewMembers() {
         Terms terms = GroupDriver.terms(GroupStart.EARLIEST, "orders", "bills");
         Connection m = group.join("~m", terms, List.of());
-        group.room = new Room(LIMITS, 0, LIMITS.memberBytes());
+        group.room = new Room(LIMITS, 0, LIMITS.memberBytes(), 0);
         group.failOver();
         assertThat(group.join("~m", terms, m.list()).joined).isPresent();
         assertNamesTheSetting(group.join("~n", "orders").endedBecause);

@@ -220,20 +220,20 @@ class LeasesTest {
     void aFullBrokerRenewsLeasesWithoutTheirMembersAndGivesNoNewOnes() {
         GroupLimits limits = new GroupLimits(1 << 20);
         Event other = new Event.Lease("other", "a", 0, false, REPORT);
-        group.room = new Room(limits, 0, 0);
+        group.room = new Room(limits, 0, 0, 0);
         long lease = take("a");
         assertThat(group.ask(new Event.Lease(GROUP, "a", lease, false, report(1_000))))
                 .isInstanceOf(Reply.Leased.class);
         assertThat(group.state.report(GROUP)).contains(report(1_000).withoutMembers());
 
-        group.room = new Room(limits, 0, limits.memberBytes());
+        group.room = new Room(limits, 0, limits.memberBytes(), 0);
         group.failOver();
         assertThat(ask("a", lease)).isInstanceOf(Reply.Leased.class);
         assertThat(group.state.memberCount(GROUP)).isEqualTo(1);
         assertThat(group.state.memberBytes()).isEqualTo(Sizes.LEASE);
         assertThat(error(group.ask(other))).isEqualTo(LogError.OVERLOADED);
 
-        group.room = new Room(limits, limits.storedBytes(), 0);
+        group.room = new Room(limits, limits.storedBytes(), 0, 0);
         assertThat(error(group.ask(other))).isEqualTo(LogError.OVERLOADED);
     }
 

@@ -16,7 +16,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "delete",
         description =
-                "Delete a consumer group with its positions. It must have no members. Groups without"
+                "Delete a consumer group with its positions, and close its writers. It must have no members. Groups without"
                         + " members are deleted by themselves after 30 days.")
 final class DeleteCommand implements Callable<Integer> {
     private final Streams streams;

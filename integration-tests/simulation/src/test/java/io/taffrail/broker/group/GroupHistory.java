@@ -39,7 +39,7 @@ final class GroupHistory {
     private static final String GROUP = "billing";
     private static final GroupTimeouts TIMEOUTS =
             new GroupTimeouts(3_000, 200, 500, Long.MAX_VALUE);
-    private static final Room ROOM = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0);
+    private static final Room ROOM = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
     private static final int STEP_MS = 100;
     private static final int STEPS_WITH_FAULTS = 500;
     private static final int STEPS_TO_SETTLE = 150;

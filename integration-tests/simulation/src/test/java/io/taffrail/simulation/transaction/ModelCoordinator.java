@@ -53,7 +53,7 @@ final class ModelCoordinator {
     private static final int TICK_EVERY_MS = 5;
     private static final GroupTimeouts TIMEOUTS =
             new GroupTimeouts(15, 1, 1_000, Duration.ofDays(30).toMillis());
-    private static final Room ROOM = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0);
+    private static final Room ROOM = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
 
     /** Speed of the wall clock: an hour passes in 30 ms, so closed writers are forgotten (T9). */
     private static final long WALL_SPEED = 120_000;
