@@ -24,9 +24,7 @@ import io.taffrail.broker.group.WriterTerms;
 import io.taffrail.broker.share.ShareTranslator;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -34,11 +32,6 @@ import java.util.concurrent.CompletableFuture;
 /** Answers of one coordinator to requests about writers and their transactions. Thread-safe. */
 final class WriterAnswers {
     private static final int USUAL_TIMEOUT_MS = 10_000;
-    private static final int MAX_DESCRIBED = 1_000;
-    private static final Comparator<WriterEntry> OPEN_AND_RECENT_FIRST =
-            Comparator.comparing(WriterEntry::isOpen)
-                    .thenComparingLong(WriterEntry::usedTimeMs)
-                    .reversed();
 
     private final GroupCoordinator coordinator;
     private final CommitChecks checks;
@@ -198,14 +191,11 @@ final class WriterAnswers {
     }
 
     private static WriterResponse describe(WriterTable writers, String groupId) {
-        Set<Long> ids = writers.ofGroup(groupId);
-        DescribeWritersResponse.Builder described =
-                DescribeWritersResponse.newBuilder().setTruncated(ids.size() > MAX_DESCRIBED);
-        ids.stream()
-                .map(id -> Map.entry(id, writers.find(id).orElseThrow()))
-                .sorted(Map.Entry.comparingByValue(OPEN_AND_RECENT_FIRST))
-                .limit(MAX_DESCRIBED)
-                .forEach(each -> described.addWriters(describe(each.getKey(), each.getValue())));
+        Set<Long> ids = groupId.isEmpty() ? writers.all().keySet() : writers.ofGroup(groupId);
+        DescribeWritersResponse described =
+                WriterLists.of(
+                        ids.stream().map(id -> describe(id, writers.find(id).orElseThrow())),
+                        false);
         return WriterResponse.newBuilder().setDescribed(described).build();
     }
 

@@ -158,9 +158,9 @@ final class MethodTable {
         query( // and its handler filters the transactions
                 TransactionServiceGrpc.getListTransactionsMethod(),
                 q -> q.getGroupId().isEmpty() ? List.of() : group(DESCRIBE, q.getGroupId()));
-        query(
+        query( // and its handler filters the writers
                 TransactionServiceGrpc.getDescribeWritersMethod(),
-                q -> group(DESCRIBE, q.getGroupId()));
+                q -> q.getGroupId().isEmpty() ? List.of() : group(DESCRIBE, q.getGroupId()));
         change(
                 TransactionServiceGrpc.getAbortTransactionMethod(),
                 q ->

@@ -14,13 +14,16 @@ import io.taffrail.api.v1.ListTransactionsRequest;
 import io.taffrail.api.v1.ListTransactionsResponse;
 import io.taffrail.api.v1.OpenTransaction;
 import io.taffrail.api.v1.Writer;
+import io.taffrail.api.v1.WriterDescription;
 import io.taffrail.broker.coordinator.GroupRules;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.WriterAccess;
+import io.taffrail.broker.coordinator.WriterLists;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Share;
 import io.taffrail.broker.group.WriterShare;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.share.ShareLeaders;
@@ -34,6 +37,7 @@ import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.Rights;
 import io.taffrail.model.batch.WriterIds;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +46,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Methods of TransactionService for operators. Thread-safe; they never block. */
 final class OperatorCalls {
@@ -140,10 +145,52 @@ final class OperatorCalls {
 
     CompletableFuture<DescribeWritersResponse> describe(DescribeWritersRequest request)
             throws RefusedException {
+        if (request.getGroupId().isEmpty()) {
+            return describeAll(request);
+        }
         GroupRules.checkGroupId(request.getGroupId(), "group_id");
+        return describeAt(GroupTopic.partitionOf(request.getGroupId()), request);
+    }
+
+    /** Asks one coordinator after the other, to limit the memory of their answers. */
+    private CompletableFuture<DescribeWritersResponse> describeAll(DescribeWritersRequest request)
+            throws RefusedException {
+        // An older coordinator would answer that it has none.
+        Optional<LogFailure> refusal =
+                LowFeatureLevel.refusal(
+                        cluster.image(), FeatureLevel.WRITER_OWNERS, "lists of all writers");
+        if (refusal.isPresent()) {
+            throw new RefusedException(refusal.get());
+        }
+        Rights rights = CallRights.current().rights().get();
+        CompletableFuture<DescribeWritersResponse> all =
+                CompletableFuture.completedFuture(DescribeWritersResponse.getDefaultInstance());
+        for (int i = 0; i < GroupTopic.PARTITIONS; i++) {
+            int partition = i;
+            all =
+                    all.thenCompose(
+                            before ->
+                                    describeAt(partition, request)
+                                            .thenApply(more -> merged(before, more, rights)));
+        }
+        return all;
+    }
+
+    private static DescribeWritersResponse merged(
+            DescribeWritersResponse before, DescribeWritersResponse more, Rights rights) {
+        Stream<WriterDescription> shown =
+                more.getWritersList().stream()
+                        .filter(each -> isShown(each.getWriter().getGroupId(), "", rights));
+        return WriterLists.of(
+                Stream.concat(before.getWritersList().stream(), shown),
+                before.getTruncated() || more.getTruncated());
+    }
+
+    private CompletableFuture<DescribeWritersResponse> describeAt(
+            int partition, DescribeWritersRequest request) {
         return coordinators
                 .ask(
-                        GroupTopic.partitionOf(request.getGroupId()),
+                        partition,
                         WriterRequest.newBuilder().setDescribe(request).build(),
                         Optional.empty())
                 .thenApply(WriterResponse::getDescribed);

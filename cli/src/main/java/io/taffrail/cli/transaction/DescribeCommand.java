@@ -29,8 +29,12 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
-    private String groupId;
+    @Parameters(
+            paramLabel = "GROUP",
+            converter = GroupName.class,
+            arity = "0..1",
+            description = "The group. Default: all groups.")
+    private String groupId = "";
 
     DescribeCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -52,7 +56,7 @@ final class DescribeCommand implements Callable<Integer> {
             table(listing).writeTo(streams.out());
         }
         if (listing.truncated()) {
-            streams.err().println("the list is incomplete: the group has more writers");
+            streams.err().println("the list is incomplete: there are more writers");
         }
         return ExitCode.OK;
     }
@@ -68,7 +72,8 @@ final class DescribeCommand implements Callable<Integer> {
                         "COMMITTED",
                         "UNMARKED",
                         "TIMEOUT",
-                        "LAST USED");
+                        "LAST USED",
+                        "GROUP");
         for (WriterDescription writer : listing.writers()) {
             table.row(
                     WriterIds.format(writer.writerId()),
@@ -79,7 +84,8 @@ final class DescribeCommand implements Callable<Integer> {
                     writer.committedCount(),
                     writer.unmarkedCount(),
                     Table.time(writer.timeout()),
-                    writer.usedTime().truncatedTo(ChronoUnit.SECONDS));
+                    writer.usedTime().truncatedTo(ChronoUnit.SECONDS),
+                    writer.groupId());
         }
         return table;
     }

@@ -60,6 +60,7 @@ class TransactionCommandsIT {
                 .hasLineCount(1)
                 .startsWith("{\"writerId\":\"" + id + "\"")
                 .contains("\"groupId\":\"undecided\"", "\"number\":0", "\"recordCount\":\"1\"");
+        assertThat(run("transaction describe")).containsPattern(id + " .* undecided");
         assertThat(run("transaction describe undecided"))
                 .containsPattern(id + " +night shift é +- +open +- +0 +0 +2m ");
         assertThat(node.metric("taffrail_transactions_open ")).isGreaterThanOrEqualTo(1);

@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param usedTime time at which it was opened, last committed, or was closed
  * @param unmarkedCount number of shares of committed transactions whose partitions have not
  *     confirmed the commit yet
+ * @param groupId group of the writer
  */
 public record WriterDescription(
         long writerId,
@@ -26,4 +27,28 @@ public record WriterDescription(
         int committedCount,
         Optional<String> closedCause,
         Instant usedTime,
-        int unmarkedCount) {}
+        int unmarkedCount,
+        String groupId) {
+
+    /** Creates a description with an empty group. */
+    public WriterDescription(
+            long writerId,
+            String name,
+            String memberId,
+            Duration timeout,
+            int committedCount,
+            Optional<String> closedCause,
+            Instant usedTime,
+            int unmarkedCount) {
+        this(
+                writerId,
+                name,
+                memberId,
+                timeout,
+                committedCount,
+                closedCause,
+                usedTime,
+                unmarkedCount,
+                "");
+    }
+}

@@ -63,7 +63,9 @@ public final class TransactionCalls {
                         connection,
                         TransactionServiceGrpc.getDescribeWritersMethod(),
                         DescribeWritersRequest.newBuilder().setGroupId(groupId).build(),
-                        "cannot describe the writers of group '" + groupId + "'")
+                        groupId.isEmpty()
+                                ? "cannot describe the writers"
+                                : "cannot describe the writers of group '" + groupId + "'")
                 .thenApply(answer -> Reply.of(answer, TransactionCalls::writers));
     }
 
@@ -82,7 +84,8 @@ public final class TransactionCalls {
                 writer.getCommittedCount(),
                 Optional.of(writer.getClosedCause()).filter(cause -> !cause.isEmpty()),
                 Instant.ofEpochMilli(writer.getUsedTimeMs()),
-                writer.getUnmarkedCount());
+                writer.getUnmarkedCount(),
+                writer.getWriter().getGroupId());
     }
 
     CompletableFuture<Integer> abort(String groupId, long writerId) {
