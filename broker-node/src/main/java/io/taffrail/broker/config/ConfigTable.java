@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.config;
 
+import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.config.TopicSetting;
 import java.net.URI;
@@ -308,6 +309,15 @@ final class ConfigTable {
                             + " for groups and positions, a quarter for members, and a quarter for"
                             + " waiting requests. Above it, new groups and members are refused,"
                             + " and existing ones continue. auto: an eighth of the heap.");
+    static final ConfigKey<Duration> TRANSACTION_TIMEOUT =
+            new ConfigKey<>(
+                    "transactions.max.timeout.ms",
+                    ValueType.millis(
+                            Duration.ofSeconds(1),
+                            Duration.ofMillis(GroupLimits.MAX_TRANSACTION_MS)),
+                    Integer.toString(GroupLimits.MAX_TRANSACTION_MS),
+                    "Maximum time for which a transaction may stay open and hold up readers, even if"
+                            + " its writer has chosen a longer timeout. Should be the same on every broker.");
     static final ConfigKey<Long> FETCH_BUFFER =
             new ConfigKey<>(
                     "fetch.buffer.bytes",
@@ -379,7 +389,8 @@ final class ConfigTable {
                                     PRODUCE_WAITING,
                                     FETCH_RESPONSE,
                                     FETCH_BUFFER,
-                                    GROUPS_MEMORY)),
+                                    GROUPS_MEMORY,
+                                    TRANSACTION_TIMEOUT)),
                     new ConfigSection(
                             "Defaults of topics' settings",
                             Arrays.stream(TopicSetting.values())

@@ -14,6 +14,7 @@ import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.Member;
 import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.model.LogFailure;
@@ -38,8 +39,6 @@ public final class GroupRules {
     private static final int MAX_REPORTED_MEMBERS = 10_000;
     private static final int MAX_REPORTED_BYTES = 1_024;
     private static final int MAX_REJOIN_TIMEOUT_MS = 1_800_000;
-
-    private static final int MAX_TRANSACTION_TIMEOUT_MS = 900_000;
 
     private GroupRules() {}
 
@@ -204,7 +203,7 @@ public final class GroupRules {
         checkGroupId(request.getGroupId(), "group_id");
         checkLength(MAX_ID_BYTES, request.getName(), "name");
         checkMemberId(request.getMemberId(), "member_id");
-        checkWithin(MAX_TRANSACTION_TIMEOUT_MS, request.getTimeoutMs(), "timeout_ms");
+        checkWithin(GroupLimits.MAX_TRANSACTION_MS, request.getTimeoutMs(), "timeout_ms");
     }
 
     private static void checkCommitted(GroupPosition position, int index) throws RefusedException {

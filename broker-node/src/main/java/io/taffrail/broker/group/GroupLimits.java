@@ -9,10 +9,19 @@ import io.taffrail.model.LogFailure;
  * that groups still get members and commits when their stored state is full.
  *
  * @param maxBytes sum of the shares
+ * @param transactionMs longest time for which a transaction may hold up readers (T8)
  */
-public record GroupLimits(long maxBytes) {
+public record GroupLimits(long maxBytes, long transactionMs) {
+    /** Longest timeout that a writer may ask for. */
+    public static final int MAX_TRANSACTION_MS = 900_000;
+
     /** Key of {@link #maxBytes} in the configuration. */
     public static final String SETTING = "groups.max.bytes";
+
+    /** Creates limits that shorten no timeout. */
+    public GroupLimits(long maxBytes) {
+        this(maxBytes, MAX_TRANSACTION_MS);
+    }
 
     /** Returns the share of groups and their positions. */
     public long storedBytes() {

@@ -142,7 +142,8 @@ final class Transactions {
         }
         WriterEntry writer = found.get();
         if (writer.isOpen() && question.number() >= writer.committedCount()) {
-            if (question.ageMs() <= writer.terms().timeoutMs()) {
+            if (question.ageMs()
+                    <= Math.min(writer.terms().timeoutMs(), draft.limits().transactionMs())) {
                 return Optional.empty();
             }
             Writers.close(draft, question.writerId(), "TIMEOUT");

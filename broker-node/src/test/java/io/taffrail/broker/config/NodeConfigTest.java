@@ -104,6 +104,7 @@ final class NodeConfigTest {
                     "fetch.max.response.bytes=1818",
                     "fetch.buffer.bytes=1919191",
                     "groups.max.bytes=20202020",
+                    "transactions.max.timeout.ms=2121",
                     "topic.flush=os",
                     "topic.min.insync.replicas=1");
 
@@ -247,7 +248,7 @@ final class NodeConfigTest {
                                                 1919191,
                                                 FetchLimits.DEFAULT.idleInterval(),
                                                 FetchLimits.DEFAULT.tailAge()),
-                                        new GroupLimits(20202020),
+                                        new GroupLimits(20202020, 2121),
                                         1716,
                                         MemoryPlan.ofThisProcess()),
                                 LogFormat.JSON,

@@ -251,4 +251,14 @@ class TransactionsTest {
                                         1, new Share(0, new PartitionId(wide, 0), RECORDS)))));
         assertThat(commit(1, 4, "a")).isEqualTo("OK");
     }
+
+    @Test
+    void theBrokersLimitShortensTheTimeoutOfAWriter() {
+        group.room = new Room(new GroupLimits(Long.MAX_VALUE, 2_000), 0, 0, 0);
+        open(1);
+
+        assertThat(resolve(1, 0, 2_000)).isEmpty();
+        assertThat(resolve(1, 0, 2_001)).contains(ConfirmedShare.NONE);
+        assertThat(commit(1, 0, "a")).isEqualTo("TIMEOUT");
+    }
 }
