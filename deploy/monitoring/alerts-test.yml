@@ -236,6 +236,20 @@ tests:
           - labels: '{instance="expiring:9652"}'
             value: 1
 
+  - name: one budget stays nearly spent, and another one drains
+    interval: 1m
+    input_series:
+      - series: taffrail_budget_used_ratio{instance="n1:9652", budget="groups"}
+        values: 0.85x10
+      - series: taffrail_budget_used_ratio{instance="n1:9652", budget="writers"}
+        values: 1x2 0.67x7
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailBudgetNearlySpent", alertstate="firing"}
+        eval_time: 6m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailBudgetNearlySpent", alertstate="firing", severity="warning", instance="n1:9652", budget="groups"}
+            value: 1
+
   - name: a transaction outlives the longest timeout, and another one ends at it
     interval: 1m
     input_series:

@@ -180,6 +180,18 @@ groups:
             `taffrail cluster reassign --balance`.
           manual: docs/operations.md#taffraildisknearlyfull
 
+      - alert: TaffrailBudgetNearlySpent
+        expr: taffrail_budget_used_ratio >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of its budget {{ $labels.budget }}."
+          description: At 100%, the node refuses requests that need more of it, also those of other clients.
+          runbook: >-
+            The node's log has a warning that says how to make room, or which setting to raise.
+          manual: docs/operations.md#taffrailbudgetnearlyspent
+
       - alert: TaffrailTransactionStuck
         expr: taffrail_transaction_oldest_age_seconds > 15 * 60
         for: 1m

@@ -70,6 +70,11 @@ public final class GroupFigures {
         return memory.parts();
     }
 
+    /** Returns how near the memory is to refusals. */
+    public GroupMemory.Use use() {
+        return memory.use();
+    }
+
     /** Returns how many positions were committed since the start. */
     public long commits() {
         return counts.commits().sum();

@@ -25,6 +25,9 @@ public final class GroupMemory {
     /** Use of one share, for metrics. */
     public record Part(String name, long bytes, long limitBytes) {}
 
+    /** Used parts of the memory above which new groups, members and writers are refused. */
+    public record Use(double groups, double members, double writers) {}
+
     GroupMemory(GroupLimits limits) {
         this.limits = limits;
     }
@@ -35,6 +38,13 @@ public final class GroupMemory {
                 new Part("writers", writerBytes, limits.writerBytes()),
                 new Part("members", memberBytes, limits.memberBytes()),
                 new Part("requests", requestBytes, limits.requestBytes()));
+    }
+
+    synchronized Use use() {
+        return new Use(
+                (double) storedBytes / GroupLimits.withoutReserve(limits.storedBytes()),
+                (double) memberBytes / limits.memberBytes(),
+                (double) writerBytes / GroupLimits.withoutReserve(limits.writerBytes()));
     }
 
     // State of the coordinators

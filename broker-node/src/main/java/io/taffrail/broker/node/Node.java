@@ -36,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -139,9 +140,11 @@ public final class Node implements AutoCloseable {
                             : Optional.empty();
             broker.ifPresent(started::add);
             registerMetrics(environment);
-            api = startApi(listen, acceptedConnections(environment));
+            int connections = acceptedConnections(environment);
+            api = startApi(listen, connections);
             started.add(api);
             api.registerMetrics(registry);
+            watchBudgets(connections);
             controller.ifPresent(each -> api.whileStalled(each::onServerStalled));
             http =
                     HttpEndpoints.start(
@@ -208,6 +211,22 @@ public final class Node implements AutoCloseable {
         if (broker.isEmpty()) {
             metrics.watch(environment.files(), directory.path(), threads.executors().upkeep());
         }
+    }
+
+    private void watchBudgets(int connections) {
+        BudgetWatch budgets = new BudgetWatch(registry);
+        budgets.add(Budget.CONNECTIONS, () -> (double) api.openConnections() / connections);
+        NodeBudgets.addOfCluster(budgets, this::image, config.replication().limits());
+        broker.ifPresent(
+                each -> NodeBudgets.addOfBroker(budgets, each, config.replication().limits()));
+        var unused =
+                threads.executors()
+                        .upkeep()
+                        .scheduleWithFixedDelay(
+                                () -> budgets.takeWarnings().forEach(LOG::warn),
+                                5,
+                                5,
+                                TimeUnit.SECONDS);
     }
 
     private static MetadataImage activeImage(ControllerNode controller) {

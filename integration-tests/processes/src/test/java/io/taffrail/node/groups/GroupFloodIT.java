@@ -89,12 +89,14 @@ class GroupFloodIT {
     }
 
     @Test
-    void refusesNewGroups() {
+    void refusesNewGroups() throws Exception {
         Optional<String> refusal = Optional.empty();
         for (int group = 0; refusal.isEmpty(); group++) {
             refusal = commit("flood-" + group, "x".repeat(4_096));
         }
         assertThat(refusal.get()).contains(SETTING);
+        assertThat(process.metric("taffrail_budget_used_ratio{budget=\"groups\"} "))
+                .isGreaterThan(0.9);
     }
 
     @Test

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.node;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.DoubleSupplier;
+
+/** Metric of each {@link Budget}, and a warning before it is spent. Thread-safe. */
+final class BudgetWatch {
+    /** Use from which the node warns. The alert TaffrailBudgetNearlySpent has the same. */
+    private static final double WARN_AT = 0.8;
+
+    /** Use below which a warning ends. It is lower, so that a use near the threshold warns once. */
+    private static final double CALM_AT = 0.7;
+
+    private final MeterRegistry registry;
+    private final Map<Budget, DoubleSupplier> uses = new EnumMap<>(Budget.class);
+    private final Set<Budget> warned = EnumSet.noneOf(Budget.class);
+
+    BudgetWatch(MeterRegistry registry) {
+        this.registry = registry;
+    }
+
+    /**
+     * Begins to watch a budget.
+     *
+     * @param use returns the used part, without blocking. Refusals begin at 1
+     */
+    synchronized void add(Budget budget, DoubleSupplier use) {
+        uses.put(budget, use);
+        Gauge.builder("taffrail.budget.used.ratio", use::getAsDouble)
+                .description("Used part of a limit that all clients share. Refusals begin at 1")
+                .tag("budget", budget.label())
+                .register(registry);
+    }
+
+    /** Returns a warning for each budget that has become nearly spent since the last call. */
+    synchronized List<String> takeWarnings() {
+        List<String> warnings = new ArrayList<>();
+        for (var each : uses.entrySet()) {
+            Budget budget = each.getKey();
+            double use = each.getValue().getAsDouble();
+            if (use < CALM_AT) {
+                warned.remove(budget);
+            } else if (use >= WARN_AT && warned.add(budget)) {
+                warnings.add(
+                        "%d %% of the budget %s is used, and refusals begin at 100 %%: %s"
+                                .formatted(Math.round(100 * use), budget.label(), budget.remedy()));
+            }
+        }
+        return warnings;
+    }
+}
