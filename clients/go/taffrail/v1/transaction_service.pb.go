@@ -80,6 +80,7 @@ type OpenWriterRequest struct {
 	Replaces      int64                  `protobuf:"varint,3,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	MemberId      string                 `protobuf:"bytes,4,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
 	TimeoutMs     int32                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	InstanceId    int64                  `protobuf:"varint,6,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -145,6 +146,13 @@ func (x *OpenWriterRequest) GetMemberId() string {
 func (x *OpenWriterRequest) GetTimeoutMs() int32 {
 	if x != nil {
 		return x.TimeoutMs
+	}
+	return 0
+}
+
+func (x *OpenWriterRequest) GetInstanceId() int64 {
+	if x != nil {
+		return x.InstanceId
 	}
 	return 0
 }
@@ -1077,14 +1085,16 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\x06Writer\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x03R\n" +
-	"producerId\"\x9a\x01\n" +
+	"producerId\"\xbb\x01\n" +
 	"\x11OpenWriterRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
 	"\breplaces\x18\x03 \x01(\x03R\breplaces\x12\x1b\n" +
 	"\tmember_id\x18\x04 \x01(\tR\bmemberId\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x05 \x01(\x05R\ttimeoutMs\"A\n" +
+	"timeout_ms\x18\x05 \x01(\x05R\ttimeoutMs\x12\x1f\n" +
+	"\vinstance_id\x18\x06 \x01(\x03R\n" +
+	"instanceId\"A\n" +
 	"\x12OpenWriterResponse\x12+\n" +
 	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\"\xfc\x01\n" +
 	"\x0fTransactRequest\x12+\n" +

@@ -26,7 +26,7 @@ from taffrail.v1 import group_service_pb2 as taffrail_dot_v1_dot_group__service_
 from taffrail.v1 import log_service_pb2 as taffrail_dot_v1_dot_log__service__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n%taffrail/v1/transaction_service.proto\x12\x0btaffrail.v1\x1a\x1ftaffrail/v1/group_service.proto\x1a\x1dtaffrail/v1/log_service.proto\"D\n\x06Writer\x12\x19\n\x08group_id\x18\x01 \x01(\tR\x07groupId\x12\x1f\n\x0bproducer_id\x18\x02 \x01(\x03R\nproducerId\"\x9a\x01\n\x11OpenWriterRequest\x12\x19\n\x08group_id\x18\x01 \x01(\tR\x07groupId\x12\x12\n\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n\x08replaces\x18\x03 \x01(\x03R\x08replaces\x12\x1b\n\tmember_id\x18\x04 \x01(\tR\x08memberId\x12\x1d\n\ntimeout_ms\x18\x05 \x01(\x05R\ttimeoutMs\"A\n\x12OpenWriterResponse\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\"\xfc\x01\n\x0fTransactRequest\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\x12\x16\n\x06number\x18\x02 \x01(\x05R\x06number\x12\x38\n\tpositions\x18\x03 \x03(\x0b\x32\x1a.taffrail.v1.GroupPositionR\tpositions\x12\x33\n\x07records\x18\x04 \x03(\x0b\x32\x19.taffrail.v1.TopicRecordsR\x07records\x12\x35\n\x06shares\x18\x05 \x03(\x0b\x32\x1d.taffrail.v1.TransactionShareR\x06shares\"\x87\x01\n\x0cTopicRecords\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x30\n\x07records\x18\x02 \x03(\x0b\x32\x16.taffrail.v1.NewRecordR\x07records\x12!\n\tpartition\x18\x03 \x01(\x05H\x00R\tpartition\x88\x01\x01\x42\x0c\n\n_partition\"\x84\x01\n\x10TransactionShare\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n\x08topic_id\x18\x02 \x01(\tR\x07topicId\x12\x1c\n\tpartition\x18\x03 \x01(\x05R\tpartition\x12!\n\x0crecord_count\x18\x04 \x01(\x05R\x0brecordCount\"\x12\n\x10TransactResponse\"A\n\x12\x43loseWriterRequest\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\">\n\x13\x43loseWriterResponse\x12\'\n\x0f\x63ommitted_count\x18\x01 \x01(\x05R\x0e\x63ommittedCount\"4\n\x17ListTransactionsRequest\x12\x19\n\x08group_id\x18\x01 \x01(\tR\x07groupId\"\xb0\x01\n\x18ListTransactionsResponse\x12@\n\x0ctransactions\x18\x01 \x03(\x0b\x32\x1c.taffrail.v1.OpenTransactionR\x0ctransactions\x12\x1c\n\ttruncated\x18\x02 \x01(\x08R\ttruncated\x12\x34\n\x16unreachable_broker_ids\x18\x03 \x03(\x05R\x14unreachableBrokerIds\"\xe7\x01\n\x0fOpenTransaction\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\x12\x16\n\x06number\x18\x02 \x01(\x05R\x06number\x12\x14\n\x05topic\x18\x03 \x01(\tR\x05topic\x12\x1c\n\tpartition\x18\x04 \x01(\x05R\tpartition\x12!\n\x0c\x66irst_offset\x18\x05 \x01(\x03R\x0b\x66irstOffset\x12!\n\x0crecord_count\x18\x06 \x01(\x03R\x0brecordCount\x12\x15\n\x06\x61ge_ms\x18\x07 \x01(\x03R\x05\x61geMs\"3\n\x16\x44\x65scribeWritersRequest\x12\x19\n\x08group_id\x18\x01 \x01(\tR\x07groupId\"q\n\x17\x44\x65scribeWritersResponse\x12\x38\n\x07writers\x18\x01 \x03(\x0b\x32\x1e.taffrail.v1.WriterDescriptionR\x07writers\x12\x1c\n\ttruncated\x18\x02 \x01(\x08R\ttruncated\"\xa5\x02\n\x11WriterDescription\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\x12\x12\n\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n\tmember_id\x18\x03 \x01(\tR\x08memberId\x12\x1d\n\ntimeout_ms\x18\x04 \x01(\x05R\ttimeoutMs\x12\'\n\x0f\x63ommitted_count\x18\x05 \x01(\x05R\x0e\x63ommittedCount\x12!\n\x0c\x63losed_cause\x18\x06 \x01(\tR\x0b\x63losedCause\x12 \n\x0cused_time_ms\x18\x07 \x01(\x03R\nusedTimeMs\x12%\n\x0eunmarked_count\x18\x08 \x01(\x05R\runmarkedCount\"v\n\x17\x41\x62ortTransactionRequest\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\x12.\n\x05\x66orce\x18\x02 \x01(\x0b\x32\x18.taffrail.v1.ForcedAbortR\x05\x66orce\"Y\n\x0b\x46orcedAbort\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n\x06number\x18\x03 \x01(\x05R\x06number\"\\\n\x18\x41\x62ortTransactionResponse\x12,\n\x0f\x63ommitted_count\x18\x01 \x01(\x05H\x00R\x0e\x63ommittedCount\x88\x01\x01\x42\x12\n\x10_committed_count2\x9e\x04\n\x12TransactionService\x12M\n\nOpenWriter\x12\x1e.taffrail.v1.OpenWriterRequest\x1a\x1f.taffrail.v1.OpenWriterResponse\x12G\n\x08Transact\x12\x1c.taffrail.v1.TransactRequest\x1a\x1d.taffrail.v1.TransactResponse\x12P\n\x0b\x43loseWriter\x12\x1f.taffrail.v1.CloseWriterRequest\x1a .taffrail.v1.CloseWriterResponse\x12_\n\x10ListTransactions\x12$.taffrail.v1.ListTransactionsRequest\x1a%.taffrail.v1.ListTransactionsResponse\x12\\\n\x0f\x44\x65scribeWriters\x12#.taffrail.v1.DescribeWritersRequest\x1a$.taffrail.v1.DescribeWritersResponse\x12_\n\x10\x41\x62ortTransaction\x12$.taffrail.v1.AbortTransactionRequest\x1a%.taffrail.v1.AbortTransactionResponseBe\n\x12io.taffrail.api.v1B\x17TransactionServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\x0bTaffrail.V1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n%taffrail/v1/transaction_service.proto\x12\x0btaffrail.v1\x1a\x1ftaffrail/v1/group_service.proto\x1a\x1dtaffrail/v1/log_service.proto\"D\n\x06Writer\x12\x19\n\x08group_id\x18\x01 \x01(\tR\x07groupId\x12\x1f\n\x0bproducer_id\x18\x02 \x01(\x03R\nproducerId\"\xbb\x01\n\x11OpenWriterRequest\x12\x19\n\x08group_id\x18\x01 \x01(\tR\x07groupId\x12\x12\n\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n\x08replaces\x18\x03 \x01(\x03R\x08replaces\x12\x1b\n\tmember_id\x18\x04 \x01(\tR\x08memberId\x12\x1d\n\ntimeout_ms\x18\x05 \x01(\x05R\ttimeoutMs\x12\x1f\n\x0binstance_id\x18\x06 \x01(\x03R\ninstanceId\"A\n\x12OpenWriterResponse\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\"\xfc\x01\n\x0fTransactRequest\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\x12\x16\n\x06number\x18\x02 \x01(\x05R\x06number\x12\x38\n\tpositions\x18\x03 \x03(\x0b\x32\x1a.taffrail.v1.GroupPositionR\tpositions\x12\x33\n\x07records\x18\x04 \x03(\x0b\x32\x19.taffrail.v1.TopicRecordsR\x07records\x12\x35\n\x06shares\x18\x05 \x03(\x0b\x32\x1d.taffrail.v1.TransactionShareR\x06shares\"\x87\x01\n\x0cTopicRecords\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x30\n\x07records\x18\x02 \x03(\x0b\x32\x16.taffrail.v1.NewRecordR\x07records\x12!\n\tpartition\x18\x03 \x01(\x05H\x00R\tpartition\x88\x01\x01\x42\x0c\n\n_partition\"\x84\x01\n\x10TransactionShare\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n\x08topic_id\x18\x02 \x01(\tR\x07topicId\x12\x1c\n\tpartition\x18\x03 \x01(\x05R\tpartition\x12!\n\x0crecord_count\x18\x04 \x01(\x05R\x0brecordCount\"\x12\n\x10TransactResponse\"A\n\x12\x43loseWriterRequest\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\">\n\x13\x43loseWriterResponse\x12\'\n\x0f\x63ommitted_count\x18\x01 \x01(\x05R\x0e\x63ommittedCount\"4\n\x17ListTransactionsRequest\x12\x19\n\x08group_id\x18\x01 \x01(\tR\x07groupId\"\xb0\x01\n\x18ListTransactionsResponse\x12@\n\x0ctransactions\x18\x01 \x03(\x0b\x32\x1c.taffrail.v1.OpenTransactionR\x0ctransactions\x12\x1c\n\ttruncated\x18\x02 \x01(\x08R\ttruncated\x12\x34\n\x16unreachable_broker_ids\x18\x03 \x03(\x05R\x14unreachableBrokerIds\"\xe7\x01\n\x0fOpenTransaction\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\x12\x16\n\x06number\x18\x02 \x01(\x05R\x06number\x12\x14\n\x05topic\x18\x03 \x01(\tR\x05topic\x12\x1c\n\tpartition\x18\x04 \x01(\x05R\tpartition\x12!\n\x0c\x66irst_offset\x18\x05 \x01(\x03R\x0b\x66irstOffset\x12!\n\x0crecord_count\x18\x06 \x01(\x03R\x0brecordCount\x12\x15\n\x06\x61ge_ms\x18\x07 \x01(\x03R\x05\x61geMs\"3\n\x16\x44\x65scribeWritersRequest\x12\x19\n\x08group_id\x18\x01 \x01(\tR\x07groupId\"q\n\x17\x44\x65scribeWritersResponse\x12\x38\n\x07writers\x18\x01 \x03(\x0b\x32\x1e.taffrail.v1.WriterDescriptionR\x07writers\x12\x1c\n\ttruncated\x18\x02 \x01(\x08R\ttruncated\"\xa5\x02\n\x11WriterDescription\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\x12\x12\n\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n\tmember_id\x18\x03 \x01(\tR\x08memberId\x12\x1d\n\ntimeout_ms\x18\x04 \x01(\x05R\ttimeoutMs\x12\'\n\x0f\x63ommitted_count\x18\x05 \x01(\x05R\x0e\x63ommittedCount\x12!\n\x0c\x63losed_cause\x18\x06 \x01(\tR\x0b\x63losedCause\x12 \n\x0cused_time_ms\x18\x07 \x01(\x03R\nusedTimeMs\x12%\n\x0eunmarked_count\x18\x08 \x01(\x05R\runmarkedCount\"v\n\x17\x41\x62ortTransactionRequest\x12+\n\x06writer\x18\x01 \x01(\x0b\x32\x13.taffrail.v1.WriterR\x06writer\x12.\n\x05\x66orce\x18\x02 \x01(\x0b\x32\x18.taffrail.v1.ForcedAbortR\x05\x66orce\"Y\n\x0b\x46orcedAbort\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n\x06number\x18\x03 \x01(\x05R\x06number\"\\\n\x18\x41\x62ortTransactionResponse\x12,\n\x0f\x63ommitted_count\x18\x01 \x01(\x05H\x00R\x0e\x63ommittedCount\x88\x01\x01\x42\x12\n\x10_committed_count2\x9e\x04\n\x12TransactionService\x12M\n\nOpenWriter\x12\x1e.taffrail.v1.OpenWriterRequest\x1a\x1f.taffrail.v1.OpenWriterResponse\x12G\n\x08Transact\x12\x1c.taffrail.v1.TransactRequest\x1a\x1d.taffrail.v1.TransactResponse\x12P\n\x0b\x43loseWriter\x12\x1f.taffrail.v1.CloseWriterRequest\x1a .taffrail.v1.CloseWriterResponse\x12_\n\x10ListTransactions\x12$.taffrail.v1.ListTransactionsRequest\x1a%.taffrail.v1.ListTransactionsResponse\x12\\\n\x0f\x44\x65scribeWriters\x12#.taffrail.v1.DescribeWritersRequest\x1a$.taffrail.v1.DescribeWritersResponse\x12_\n\x10\x41\x62ortTransaction\x12$.taffrail.v1.AbortTransactionRequest\x1a%.taffrail.v1.AbortTransactionResponseBe\n\x12io.taffrail.api.v1B\x17TransactionServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\x0bTaffrail.V1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -37,39 +37,39 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_WRITER']._serialized_start=118
   _globals['_WRITER']._serialized_end=186
   _globals['_OPENWRITERREQUEST']._serialized_start=189
-  _globals['_OPENWRITERREQUEST']._serialized_end=343
-  _globals['_OPENWRITERRESPONSE']._serialized_start=345
-  _globals['_OPENWRITERRESPONSE']._serialized_end=410
-  _globals['_TRANSACTREQUEST']._serialized_start=413
-  _globals['_TRANSACTREQUEST']._serialized_end=665
-  _globals['_TOPICRECORDS']._serialized_start=668
-  _globals['_TOPICRECORDS']._serialized_end=803
-  _globals['_TRANSACTIONSHARE']._serialized_start=806
-  _globals['_TRANSACTIONSHARE']._serialized_end=938
-  _globals['_TRANSACTRESPONSE']._serialized_start=940
-  _globals['_TRANSACTRESPONSE']._serialized_end=958
-  _globals['_CLOSEWRITERREQUEST']._serialized_start=960
-  _globals['_CLOSEWRITERREQUEST']._serialized_end=1025
-  _globals['_CLOSEWRITERRESPONSE']._serialized_start=1027
-  _globals['_CLOSEWRITERRESPONSE']._serialized_end=1089
-  _globals['_LISTTRANSACTIONSREQUEST']._serialized_start=1091
-  _globals['_LISTTRANSACTIONSREQUEST']._serialized_end=1143
-  _globals['_LISTTRANSACTIONSRESPONSE']._serialized_start=1146
-  _globals['_LISTTRANSACTIONSRESPONSE']._serialized_end=1322
-  _globals['_OPENTRANSACTION']._serialized_start=1325
-  _globals['_OPENTRANSACTION']._serialized_end=1556
-  _globals['_DESCRIBEWRITERSREQUEST']._serialized_start=1558
-  _globals['_DESCRIBEWRITERSREQUEST']._serialized_end=1609
-  _globals['_DESCRIBEWRITERSRESPONSE']._serialized_start=1611
-  _globals['_DESCRIBEWRITERSRESPONSE']._serialized_end=1724
-  _globals['_WRITERDESCRIPTION']._serialized_start=1727
-  _globals['_WRITERDESCRIPTION']._serialized_end=2020
-  _globals['_ABORTTRANSACTIONREQUEST']._serialized_start=2022
-  _globals['_ABORTTRANSACTIONREQUEST']._serialized_end=2140
-  _globals['_FORCEDABORT']._serialized_start=2142
-  _globals['_FORCEDABORT']._serialized_end=2231
-  _globals['_ABORTTRANSACTIONRESPONSE']._serialized_start=2233
-  _globals['_ABORTTRANSACTIONRESPONSE']._serialized_end=2325
-  _globals['_TRANSACTIONSERVICE']._serialized_start=2328
-  _globals['_TRANSACTIONSERVICE']._serialized_end=2870
+  _globals['_OPENWRITERREQUEST']._serialized_end=376
+  _globals['_OPENWRITERRESPONSE']._serialized_start=378
+  _globals['_OPENWRITERRESPONSE']._serialized_end=443
+  _globals['_TRANSACTREQUEST']._serialized_start=446
+  _globals['_TRANSACTREQUEST']._serialized_end=698
+  _globals['_TOPICRECORDS']._serialized_start=701
+  _globals['_TOPICRECORDS']._serialized_end=836
+  _globals['_TRANSACTIONSHARE']._serialized_start=839
+  _globals['_TRANSACTIONSHARE']._serialized_end=971
+  _globals['_TRANSACTRESPONSE']._serialized_start=973
+  _globals['_TRANSACTRESPONSE']._serialized_end=991
+  _globals['_CLOSEWRITERREQUEST']._serialized_start=993
+  _globals['_CLOSEWRITERREQUEST']._serialized_end=1058
+  _globals['_CLOSEWRITERRESPONSE']._serialized_start=1060
+  _globals['_CLOSEWRITERRESPONSE']._serialized_end=1122
+  _globals['_LISTTRANSACTIONSREQUEST']._serialized_start=1124
+  _globals['_LISTTRANSACTIONSREQUEST']._serialized_end=1176
+  _globals['_LISTTRANSACTIONSRESPONSE']._serialized_start=1179
+  _globals['_LISTTRANSACTIONSRESPONSE']._serialized_end=1355
+  _globals['_OPENTRANSACTION']._serialized_start=1358
+  _globals['_OPENTRANSACTION']._serialized_end=1589
+  _globals['_DESCRIBEWRITERSREQUEST']._serialized_start=1591
+  _globals['_DESCRIBEWRITERSREQUEST']._serialized_end=1642
+  _globals['_DESCRIBEWRITERSRESPONSE']._serialized_start=1644
+  _globals['_DESCRIBEWRITERSRESPONSE']._serialized_end=1757
+  _globals['_WRITERDESCRIPTION']._serialized_start=1760
+  _globals['_WRITERDESCRIPTION']._serialized_end=2053
+  _globals['_ABORTTRANSACTIONREQUEST']._serialized_start=2055
+  _globals['_ABORTTRANSACTIONREQUEST']._serialized_end=2173
+  _globals['_FORCEDABORT']._serialized_start=2175
+  _globals['_FORCEDABORT']._serialized_end=2264
+  _globals['_ABORTTRANSACTIONRESPONSE']._serialized_start=2266
+  _globals['_ABORTTRANSACTIONRESPONSE']._serialized_end=2358
+  _globals['_TRANSACTIONSERVICE']._serialized_start=2361
+  _globals['_TRANSACTIONSERVICE']._serialized_end=2903
 # @@protoc_insertion_point(module_scope)

@@ -18,18 +18,20 @@ class Writer(_message.Message):
     def __init__(self, group_id: _Optional[str] = ..., producer_id: _Optional[int] = ...) -> None: ...
 
 class OpenWriterRequest(_message.Message):
-    __slots__ = ("group_id", "name", "replaces", "member_id", "timeout_ms")
+    __slots__ = ("group_id", "name", "replaces", "member_id", "timeout_ms", "instance_id")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     REPLACES_FIELD_NUMBER: _ClassVar[int]
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
     TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    INSTANCE_ID_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     name: str
     replaces: int
     member_id: str
     timeout_ms: int
-    def __init__(self, group_id: _Optional[str] = ..., name: _Optional[str] = ..., replaces: _Optional[int] = ..., member_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ...) -> None: ...
+    instance_id: int
+    def __init__(self, group_id: _Optional[str] = ..., name: _Optional[str] = ..., replaces: _Optional[int] = ..., member_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., instance_id: _Optional[int] = ...) -> None: ...
 
 class OpenWriterResponse(_message.Message):
     __slots__ = ("writer",)
