@@ -10,6 +10,7 @@ import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.LogVerifier;
+import io.taffrail.logstore.journal.JournalStatus;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.UndecidedShare;
@@ -127,6 +128,23 @@ class JournalTest {
         cutPowerAndStart();
         requireAll(Outcome.CLEAN, 2);
         assertThat(logs.get(0).recoveryReport().knownDurableEndOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void theStatusShowsUseAndFailures() throws IOException {
+        appendToAll();
+        assertThat(node.journal.status())
+                .isEqualTo(new JournalStatus(JournalStatus.State.IN_USE, PAGE, PAGES * PAGE));
+
+        acknowledge(logs.get(0), "x".repeat(62_000));
+        assertThat(node.journal.status().state()).isEqualTo(JournalStatus.State.FULL);
+
+        disk.failNext(Operation.matching(Kind.FORCE, "journal"), new IOException("bad sector"));
+        appendToAll();
+        assertThat(node.journal.status().state()).isEqualTo(JournalStatus.State.FAILED);
+
+        node.journal.close();
+        assertThat(node.journal.status().state()).isEqualTo(JournalStatus.State.OFF);
     }
 
     @Test

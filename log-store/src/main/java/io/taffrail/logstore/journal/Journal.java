@@ -105,6 +105,7 @@ public final class Journal {
     private long forcedBytes;
     private long blocksSinceEarlyForce;
     private long roundsSinceEarlyForce;
+    private boolean full; // the last record found no room in the ring
     private boolean roundRuns;
     private boolean checkpointRuns;
     private boolean emptied; // no record was added since the files were emptied
@@ -250,6 +251,27 @@ public final class Journal {
         return state() == State.RUNNING;
     }
 
+    /** Returns the state and the use of the journal. Never waits for the disk. */
+    public JournalStatus status() {
+        synchronized (lock) {
+            JournalStatus.State shown =
+                    switch (state) {
+                        case NEW, CLOSED -> JournalStatus.State.OFF;
+                        case RUNNING ->
+                                full ? JournalStatus.State.FULL : JournalStatus.State.IN_USE;
+                        case PAUSED -> JournalStatus.State.FULL;
+                        case FAILED -> JournalStatus.State.FAILED;
+                        case KEPT -> JournalStatus.State.KEPT;
+                    };
+            return start == null
+                    ? new JournalStatus(shown, 0, 0)
+                    : new JournalStatus(
+                            shown,
+                            (durableEnd - start.first()) * Block.BYTES,
+                            (long) start.blocks() * Block.BYTES);
+        }
+    }
+
     /** Returns a key for a log's records, which no record in the journal has. */
     public long newKey() {
         return keys.incrementAndGet();
@@ -266,9 +288,8 @@ public final class Journal {
     public boolean add(Holder holder, Request request) {
         synchronized (lock) {
             int bytes = waitingBytes + request.record().bytes();
-            if (state == State.RUNNING
-                    && bytes <= MAX_WAITING_BYTES
-                    && next + Block.countFor(bytes) <= start.limit()) {
+            full = state == State.RUNNING && next + Block.countFor(bytes) > start.limit();
+            if (state == State.RUNNING && bytes <= MAX_WAITING_BYTES && !full) {
                 waiting.add(request);
                 waitingBytes = bytes;
                 holders.add(holder);
@@ -478,6 +499,7 @@ public final class Journal {
             return false;
         }
         synchronized (lock) {
+            full = false;
             if (!stopped) {
                 start = moved;
             } else if (state == State.PAUSED) {
