@@ -33,6 +33,12 @@ public record SegmentContext(
         return directory.resolve(String.format("%020d%s", baseOffset, suffix));
     }
 
+    /** Returns the context of the same log with other access to its files. */
+    public SegmentContext on(FileSystem other) {
+        return new SegmentContext(
+                other, directory, partition, timestampType, indexIntervalBytes, maxProducers);
+    }
+
     IndexFile indexFile(long baseOffset, IndexFile.Kind kind) {
         return new IndexFile(
                 files, file(baseOffset, kind.suffix()), kind, timestampType, baseOffset);

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import io.taffrail.logstore.inspect.LogFiles;
+import io.taffrail.logstore.inspect.LogStep;
+import io.taffrail.logstore.inspect.LogWalk;
+import io.taffrail.logstore.inspect.SegmentFile;
+import io.taffrail.logstore.recovery.NewerFormatException;
+import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.model.batch.EntryCheck;
+import io.taffrail.model.batch.RecordBatchLayout;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Search of a closed log for the places where entries are damaged or missing. Not thread-safe. */
+final class LogHoles {
+    /**
+     * Bytes of a segment that are no entries, and the offsets that belong there. Either may be
+     * empty.
+     *
+     * @param epochBefore leader epoch of the entry before it, or 0
+     * @param timeBeforeMs append time of that entry, or 0
+     */
+    record Hole(
+            SegmentFile segment,
+            long position,
+            long endPosition,
+            long fromOffset,
+            long endOffset,
+            int epochBefore,
+            long timeBeforeMs) {}
+
+    private final List<Hole> holes = new ArrayList<>();
+    private final List<SegmentFile> overlapping = new ArrayList<>();
+    private SegmentFile segment;
+    private long position; // after the last valid entry
+    private long offset;
+    private int epoch;
+    private long timeMs;
+
+    private LogHoles(Path directory, long logStartOffset) {
+        offset = logStartOffset;
+        // Stands for the first segment, in case that is missing.
+        segment =
+                new SegmentFile(
+                        offset,
+                        SegmentContext.file(directory, offset, SegmentContext.LOG_SUFFIX),
+                        0);
+    }
+
+    /** Verifies every byte of a log that is known to have reached {@code endOffset}. */
+    static LogHoles find(LogFiles log, long endOffset) throws IOException {
+        LogHoles found = new LogHoles(log.directory(), log.logStartOffset());
+        try (LogWalk walk = new LogWalk(log, 0)) {
+            for (Optional<LogStep> step = walk.next(); step.isPresent(); step = walk.next()) {
+                found.take(step.get());
+            }
+        }
+        found.endSegment(endOffset);
+        return found;
+    }
+
+    /** Returns the holes in the order of the log. */
+    List<Hole> holes() {
+        return holes;
+    }
+
+    /** Returns the segments that begin inside the one before them. */
+    List<SegmentFile> overlapping() {
+        return overlapping;
+    }
+
+    private void take(LogStep step) throws IOException {
+        if (step instanceof LogStep.SegmentBegins) {
+            endSegment(step.segment().baseOffset());
+            segment = step.segment();
+            position = 0;
+            offset = segment.baseOffset();
+        } else if (step instanceof LogStep.Entry entry) {
+            if (entry.position() > position) {
+                add(entry.position(), entry.baseOffset());
+            }
+            position = entry.position() + entry.bytes();
+            offset = entry.endOffset();
+            epoch = RecordBatchLayout.leaderEpoch(entry.buffer(), entry.at());
+            timeMs = RecordBatchLayout.appendTimeMs(entry.buffer(), entry.at());
+        } else if (step instanceof LogStep.Damage bytes
+                && bytes.check() == EntryCheck.NEWER_FORMAT) {
+            throw new NewerFormatException(segment.path(), bytes.position());
+        } else if (step instanceof LogStep.Misplaced && step.segment().baseOffset() < offset) {
+            overlapping.add(step.segment());
+        }
+    }
+
+    private void endSegment(long endOffset) {
+        if (position < segment.bytes() || offset < endOffset) {
+            add(segment.bytes(), Math.max(offset, endOffset));
+        }
+    }
+
+    private void add(long endPosition, long endOffset) {
+        holes.add(new Hole(segment, position, endPosition, offset, endOffset, epoch, timeMs));
+    }
+}

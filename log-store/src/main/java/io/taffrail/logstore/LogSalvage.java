@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import io.taffrail.logstore.LogHoles.Hole;
+import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.FileSystem.OpenMode;
+import io.taffrail.logstore.files.LogFile;
+import io.taffrail.logstore.files.SmallFile;
+import io.taffrail.logstore.inspect.LogFiles;
+import io.taffrail.logstore.inspect.SegmentFile;
+import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.DamagedRange;
+import io.taffrail.logstore.segment.FileRange;
+import io.taffrail.logstore.segment.Segment;
+import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.batch.RecordBatchLayout;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Repair of a damaged log that has no other replica (P19). Damaged bytes move to files of their own
+ * in the log's directory. Every intact entry keeps its offsets, and the lost offsets become a gap,
+ * as after compaction. So no offset that is known to have had a record gets another one.
+ *
+ * <p>A crash leaves each segment as it was or repaired. The removed bytes are durable before that.
+ * Their files get the final name last, so that a second run also returns the losses of the first.
+ * Not thread-safe.
+ */
+public final class LogSalvage {
+    private static final String REMOVING = ".removing";
+    private static final String REMOVED = ".removed";
+    private static final Pattern PENDING =
+            Pattern.compile("((\\d+)-(\\d+))" + Pattern.quote(REMOVING));
+
+    /**
+     * Offsets whose records are lost. There are none if the bytes held no record above the log
+     * start.
+     *
+     * @param endOffset one past the last offset
+     * @param file file with the removed bytes; empty if they were missing
+     */
+    public record Loss(long fromOffset, long endOffset, Path file) {}
+
+    private final FileSystem files;
+    private final PartitionLog log;
+
+    private LogSalvage(FileSystem files, PartitionLog log) {
+        this.files = files;
+        this.log = log;
+    }
+
+    /**
+     * Closes the log, verifies all of it, and removes its damage. Returns the losses by offset. The
+     * caller must open the log again, also after an exception, and append in a new leader epoch.
+     * Needs room for a copy of one segment. Durable when it returns. Blocks.
+     */
+    public static List<Loss> run(FileSystem files, PartitionLog log) throws IOException {
+        log.close();
+        return new LogSalvage(files, log).run();
+    }
+
+    private List<Loss> run() throws IOException {
+        LogFiles stored = new LogFiles(files, log.directory(), log.partition());
+        if (stored.checkpoint().filter(Checkpoint::dependsOnJournal).isPresent()) {
+            // A replay would write to the positions that the entries had before.
+            throw new IOException(
+                    log.directory()
+                            + " has failed, and needs the replay of the journal first. Restart its node");
+        }
+        log.discard();
+        long endOffset =
+                log.damage().stream()
+                        .mapToLong(DamagedRange::endOffset)
+                        .reduce(log.logEndOffset(), Math::max);
+        LogHoles found = LogHoles.find(stored, endOffset);
+        for (SegmentFile segment : found.overlapping()) {
+            deleteIndexes(segment);
+            files.rename(segment.path(), pending(segment.baseOffset(), segment.baseOffset()));
+        }
+        Map<SegmentFile, List<Hole>> bySegment = new LinkedHashMap<>();
+        for (Hole hole : found.holes()) {
+            range(hole.segment(), hole.position(), hole.endPosition())
+                    .saveAs(pending(hole.fromOffset(), hole.endOffset()));
+            bySegment.computeIfAbsent(hole.segment(), segment -> new ArrayList<>()).add(hole);
+        }
+        for (var holes : bySegment.entrySet()) {
+            rewrite(holes.getKey(), holes.getValue());
+        }
+        return finish();
+    }
+
+    private void rewrite(SegmentFile segment, List<Hole> holes) throws IOException {
+        Path copy = log.directory().resolve(segment.name() + SmallFile.UNFINISHED_SUFFIX);
+        try (LogFile target = files.open(copy, OpenMode.CREATE)) {
+            target.truncate(0);
+            long position = 0;
+            for (Hole hole : holes) {
+                range(segment, position, hole.position()).appendTo(target);
+                if (hole.fromOffset() < hole.endOffset()) {
+                    target.write(target.size(), endOfGap(hole));
+                }
+                position = hole.endPosition();
+            }
+            range(segment, position, segment.bytes()).appendTo(target);
+            target.force();
+        }
+        deleteIndexes(segment);
+        files.rename(copy, segment.path());
+        files.syncDirectory(log.directory());
+    }
+
+    /**
+     * Returns an entry without records, so that the segment and the epoch keep their ends. It has
+     * only the last offset, because a follower whose log ends inside an entry could not append it.
+     */
+    private ByteBuffer endOfGap(Hole hole) {
+        long offset = hole.endOffset() - 1;
+        int epoch = Math.max(hole.epochBefore(), log.epochOf(offset).orElse(0));
+        ByteBuffer entry = ByteBuffer.allocate(RecordBatchLayout.HEADER_BYTES);
+        ProducedBatch.builder().build().writeHeader(entry);
+        RecordBatchLayout.stamp(
+                entry.flip(),
+                0,
+                offset,
+                epoch,
+                hole.timeBeforeMs(),
+                log.partition().topicId(),
+                log.partition().partition());
+        return entry;
+    }
+
+    /** Deletes indexes durably, because they could be taken for those of a new file. */
+    private void deleteIndexes(SegmentFile segment) throws IOException {
+        Segment.deleteIndexes(log.context().on(files), segment.baseOffset());
+        files.syncDirectory(log.directory());
+    }
+
+    private List<Loss> finish() throws IOException {
+        List<Loss> losses = new ArrayList<>();
+        for (Path file : files.list(log.directory())) {
+            Matcher name = PENDING.matcher(file.getFileName().toString());
+            if (name.matches()) {
+                Path kept = file.resolveSibling(name.group(1) + REMOVED);
+                for (int number = 2; files.exists(kept); number++) {
+                    kept = file.resolveSibling(name.group(1) + "." + number + REMOVED);
+                }
+                files.rename(file, kept);
+                losses.add(new Loss(readable(name.group(2)), readable(name.group(3)), kept));
+            }
+        }
+        files.syncDirectory(log.directory());
+        return losses;
+    }
+
+    private long readable(String offset) {
+        return Math.max(log.logStartOffset(), Long.parseLong(offset));
+    }
+
+    private Path pending(long fromOffset, long endOffset) {
+        return log.context().file(fromOffset, "-" + endOffset + REMOVING);
+    }
+
+    private FileRange range(SegmentFile segment, long position, long endPosition) {
+        return new FileRange(files, segment.path(), position, endPosition);
+    }
+}

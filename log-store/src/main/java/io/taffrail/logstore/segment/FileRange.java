@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore.segment;
+
+import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.FileSystem.OpenMode;
+import io.taffrail.logstore.files.LogFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+
+/** Bytes of a file from one position to another. An empty range needs no file. */
+public record FileRange(FileSystem files, Path path, long position, long endPosition) {
+    private static final int CHUNK_BYTES = 256 << 10;
+
+    /** Appends the bytes to {@code target}. */
+    public void appendTo(LogFile target) throws IOException {
+        if (position == endPosition) {
+            return;
+        }
+        try (LogFile source = files.open(path, OpenMode.READ)) {
+            ByteBuffer chunk =
+                    ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, endPosition - position));
+            for (long at = position; at < endPosition; at += CHUNK_BYTES) {
+                source.read(at, chunk.clear().limit((int) Math.min(CHUNK_BYTES, endPosition - at)));
+                target.write(target.size(), chunk.flip());
+            }
+        }
+    }
+
+    /** Makes the bytes the contents of the file {@code copy}. Durable when it returns. */
+    public void saveAs(Path copy) throws IOException {
+        try (LogFile target = files.open(copy, OpenMode.CREATE)) {
+            target.truncate(0);
+            appendTo(target);
+            target.force();
+        }
+        files.syncDirectory(copy.toAbsolutePath().getParent());
+    }
+}
