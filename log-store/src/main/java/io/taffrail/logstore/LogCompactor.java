@@ -21,6 +21,7 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -67,6 +68,7 @@ public final class LogCompactor {
     /** State of the pass in progress, shared by its steps. */
     private static final class Pass {
         private final long nowMs;
+        private final long generation; // of the log at the start
         private final LongSupplier tombstoneEnd;
         private final long tombstoneEndOffset; // at the start
 
@@ -84,7 +86,8 @@ public final class LogCompactor {
         private long highestTombstoneDropped = -1;
         private long highestMarkerDropped = -1;
 
-        private Pass(long nowMs, LongSupplier tombstoneEnd) {
+        private Pass(long nowMs, long generation, LongSupplier tombstoneEnd) {
+            this.generation = generation;
             this.nowMs = nowMs;
             this.tombstoneEnd = tombstoneEnd;
             this.tombstoneEndOffset = tombstoneEnd.getAsLong();
@@ -120,23 +123,44 @@ public final class LogCompactor {
 
     /**
      * Runs one pass, during which a replica may subscribe and so lower the offset from which
-     * tombstones stay. The pass ends early if that replica may need a marker that it would remove.
+     * tombstones stay. The pass ends early if that replica may need a marker that it would remove,
+     * or if the log is truncated.
      */
     public Result run(long nowMs, LongSupplier tombstoneEnd) throws IOException {
-        Pass pass = new Pass(nowMs, tombstoneEnd);
-        List<Segment> segments = log.compactableSegments();
-        if (!segments.isEmpty()) {
-            pass.aborted = log.visibility(log.highWatermark()).aborted();
-            noteLatestOffsets(segments, pass);
-            if (rewriteAll(groups(segments, pass.mappedEndOffset), pass)) {
-                log.compactedTo(pass.mappedEndOffset);
+        Pass pass = new Pass(nowMs, log.generation(), tombstoneEnd);
+        try {
+            compact(pass);
+        } catch (IOException e) {
+            if (pass.generation == log.generation()) {
+                throw e;
             }
+            // A truncation has changed the files under the pass, so this is no damage.
+            deleteRewritten();
         }
         return new Result(
                 pass.bytesRead,
                 pass.bytesWritten,
                 pass.tombstonesDropped,
                 log.compactedEndOffset());
+    }
+
+    private void compact(Pass pass) throws IOException {
+        List<Segment> segments = log.compactableSegments();
+        if (!segments.isEmpty()) {
+            pass.aborted = log.visibility(log.highWatermark()).aborted();
+            noteLatestOffsets(segments, pass);
+            if (rewriteAll(groups(segments, pass.mappedEndOffset), pass)) {
+                log.compactedTo(pass.mappedEndOffset, pass.generation);
+            }
+        }
+    }
+
+    private void deleteRewritten() throws IOException {
+        for (Path file : context.files().list(context.directory())) {
+            if (file.toString().endsWith(CompactionSwap.SUFFIX)) {
+                context.files().delete(file);
+            }
+        }
     }
 
     /**
@@ -278,7 +302,7 @@ public final class LogCompactor {
             return whole;
         }
         if (pass.highestTombstoneDropped >= 0) {
-            log.raiseTombstoneHorizon(pass.highestTombstoneDropped + 1);
+            log.raiseTombstoneHorizon(pass.highestTombstoneDropped + 1, pass.generation);
         }
         // After the horizon was raised, which restarts any replica that subscribes from now on.
         if (pass.highestMarkerDropped >= base
@@ -286,7 +310,7 @@ public final class LogCompactor {
             swap.abandon();
             return false;
         }
-        return log.replace(group, swap);
+        return log.replace(group, swap, pass.generation);
     }
 
     private SegmentSummary write(LogFile file, ByteBuffer entry, SegmentSummary before)

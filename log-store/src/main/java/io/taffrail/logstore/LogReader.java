@@ -150,7 +150,13 @@ final class LogReader {
         if (!(result instanceof LogSlice slice)) {
             return result;
         }
-        ByteBuffer bytes = slice.copy();
+        ByteBuffer bytes;
+        try {
+            bytes = slice.copy();
+        } catch (IOException e) {
+            slice.close();
+            throw e;
+        }
         long expected = fromOffset;
         for (int at = 0; at < bytes.limit(); at += RecordBatchLayout.entryBytes(bytes, at)) {
             EntryCheck check =

@@ -39,6 +39,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Log of one partition on one replica's disk, and the entry point to this module.
@@ -60,6 +61,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class PartitionLog implements AutoCloseable {
     private final LogEnvironment environment;
+    private final FencedFiles fence;
     private final PatientFiles files;
     private final SegmentContext context;
     private volatile LogConfig config;
@@ -87,6 +89,7 @@ public final class PartitionLog implements AutoCloseable {
     private final LogSegments segments;
     private final LeaderEpochs epochs;
     private final LogWriter writer;
+    private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
     private long checkpointedEndOffset = -1; // log end offset at the last checkpoint
 
     /**
@@ -106,7 +109,8 @@ public final class PartitionLog implements AutoCloseable {
             LogConfig config,
             OptionalLong cleanEndOffset)
             throws IOException {
-        PatientFiles files = new PatientFiles(environment.files());
+        FencedFiles fence = new FencedFiles(environment.files());
+        PatientFiles files = new PatientFiles(fence);
         if (!files.exists(directory.resolve(Checkpoint.FILE_NAME))) {
             // The directory exists already if an earlier opening stopped right after this.
             files.createDirectories(directory);
@@ -134,16 +138,18 @@ public final class PartitionLog implements AutoCloseable {
         RecoveredLog recovered =
                 LogRecovery.run(context, config.flush(), cleanEndOffset, notReplayed);
         recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
-        return new PartitionLog(environment, files, context, config, recovered);
+        return new PartitionLog(environment, fence, files, context, config, recovered);
     }
 
     private PartitionLog(
             LogEnvironment environment,
+            FencedFiles fence,
             PatientFiles files,
             SegmentContext context,
             LogConfig config,
             RecoveredLog recovered) {
         this.environment = environment;
+        this.fence = fence;
         this.files = files;
         this.context = context;
         this.config = config;
@@ -588,7 +594,14 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     private void reportDurableEnd() {
-        environment.listener().durableEndAdvanced(this, durableEndOffset());
+        listener().durableEndAdvanced(this, durableEndOffset());
+    }
+
+    /**
+     * Returns no listener after closing, because it may belong to a successor of this log by then.
+     */
+    private LogListener listener() {
+        return fence.allows(FencedFiles.Access.WRITE) ? environment.listener() : LogListener.NONE;
     }
 
     private void postpone(LogSegments.Round round) throws IOException {
@@ -648,7 +661,7 @@ public final class PartitionLog implements AutoCloseable {
         Duration longest =
                 Collections.max(List.of(guard.changeDuration(), forcing.outstanding(), copy));
         if (longest.compareTo(threshold) >= 0) {
-            environment.listener().ioSlow(this, longest);
+            listener().ioSlow(this, longest);
         }
     }
 
@@ -750,7 +763,7 @@ public final class PartitionLog implements AutoCloseable {
      */
     void foundDamage(DamagedRange found) {
         if (guard.addDamage(found)) {
-            environment.listener().damageFound(this, found);
+            listener().damageFound(this, found);
         }
     }
 
@@ -813,7 +826,8 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     private void raiseLogStart(long offset) throws IOException {
-        if (offset <= logStartOffset()) {
+        // A truncation may have lowered the high watermark since the caller chose the offset.
+        if (offset <= logStartOffset() || offset > highWatermark()) {
             return;
         }
         if (offset == logEndOffset()) {
@@ -893,7 +907,12 @@ public final class PartitionLog implements AutoCloseable {
     private void shorten(LogGuard.Change change) throws IOException {
         synchronized (shortening) {
             tail.ifPresent(LogTail::clear);
-            files.patiently(context.directory(), change);
+            truncations.incrementAndGet();
+            try {
+                files.patiently(context.directory(), change);
+            } finally {
+                truncations.incrementAndGet();
+            }
         }
     }
 
@@ -985,6 +1004,19 @@ public final class PartitionLog implements AutoCloseable {
                 .toList();
     }
 
+    /** Returns a number that changes when the log is truncated or restarted. */
+    long generation() {
+        return truncations.get();
+    }
+
+    /** Throws if entries that were read in {@code generation} may have left the log. */
+    void requireGeneration(long generation) throws LogFailedException {
+        if (generation != generation()) {
+            throw new LogFailedException(
+                    directory() + " was truncated during its compaction", null);
+        }
+    }
+
     /** Returns the offset below which everything was compacted. */
     public long compactedEndOffset() {
         return claims.compactedEndOffset();
@@ -1007,21 +1039,32 @@ public final class PartitionLog implements AutoCloseable {
      * Raises the tombstone horizon. Must return before the tombstones are removed, because only
      * then is the horizon durable.
      */
-    void raiseTombstoneHorizon(long offset) throws IOException {
-        changingInUpkeep(() -> claims.raiseTombstoneHorizon(offset));
+    void raiseTombstoneHorizon(long offset, long generation) throws IOException {
+        changingInUpkeep(
+                () -> {
+                    requireGeneration(generation);
+                    claims.raiseTombstoneHorizon(offset);
+                });
     }
 
     /**
      * Replaces segments with the one that compaction made of them. Returns false if one has left
      * the log.
      */
-    boolean replace(List<Segment> originals, CompactionSwap swap) throws IOException {
-        return guard.changingInUpkeep(() -> segments.replace(originals, swap)).isPresent();
+    boolean replace(List<Segment> originals, CompactionSwap swap, long generation)
+            throws IOException {
+        return guard.changingInUpkeep(
+                        () -> {
+                            requireGeneration(generation);
+                            return segments.replace(originals, swap);
+                        })
+                .isPresent();
     }
 
-    void compactedTo(long endOffset) throws IOException {
+    void compactedTo(long endOffset, long generation) throws IOException {
         changingInUpkeep(
                 () -> {
+                    requireGeneration(generation);
                     claims.raiseCompactedEnd(endOffset);
                     writer.producers().forgetAbortedBelow(endOffset);
                 });
@@ -1047,6 +1090,7 @@ public final class PartitionLog implements AutoCloseable {
                         claims.closeAt(logEndOffset()); // forces the directory too
                         groupCommit.forced(logEndOffset());
                         guard.close();
+                        fence.restrictTo(FencedFiles.Access.READ);
                         writer.producers().discard();
                     });
         } catch (IOException e) {
@@ -1055,11 +1099,16 @@ public final class PartitionLog implements AutoCloseable {
         }
     }
 
-    /** Closes the files without writing or forcing anything, as a crash of the process would. */
+    /**
+     * Closes the files without writing or forcing anything, as a crash of the process would. Work
+     * in progress no longer changes the log or reports a failure, so the caller may move the
+     * directory.
+     */
     public void abandon() throws IOException {
         guard.lock();
         try {
             guard.close();
+            fence.restrictTo(FencedFiles.Access.READ);
             writer.producers().discard();
             segments.abandon();
             claims.close();
@@ -1079,6 +1128,7 @@ public final class PartitionLog implements AutoCloseable {
         guard.lock();
         try {
             guard.close();
+            fence.restrictTo(FencedFiles.Access.NONE);
             copies.ifPresent(JournalCopies::release);
         } finally {
             guard.unlock();
@@ -1127,9 +1177,8 @@ public final class PartitionLog implements AutoCloseable {
         @Override
         public void gaveUp(IOException cause) {
             copies.ifPresent(copied -> copied.fail(cause));
-            environment
-                    .flusher()
-                    .execute(() -> environment.listener().ioFailed(PartitionLog.this, cause));
+            LogListener listener = listener();
+            environment.flusher().execute(() -> listener.ioFailed(PartitionLog.this, cause));
         }
 
         @Override

@@ -9,14 +9,14 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.testsupport.SimulatedClock;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
  * Simulated node with a journal and logs. It queues rounds of fsync until the test calls {@link
- * #runOne} or {@link #runAll}. Not thread-safe.
+ * #runOne} or {@link #runAll}.
  */
 final class JournaledNode {
     static final Path DATA = Path.of("/data");
@@ -26,17 +26,23 @@ final class JournaledNode {
     final SimulatedClock clock = new SimulatedClock();
     final Journal journal;
     private final FileSystem files;
-    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private final Path data;
+    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     /** Replays and starts the journal. */
     JournaledNode(FileSystem files, int journalBytes) throws IOException {
+        this(files, DATA, journalBytes);
+    }
+
+    JournaledNode(FileSystem files, Path data, int journalBytes) throws IOException {
         this.files = files;
-        if (!files.exists(JOURNAL)) {
-            files.createDirectories(LOGS);
-            files.syncDirectory(DATA);
-            files.syncDirectory(DATA.getRoot());
+        this.data = data;
+        if (!files.exists(data.resolve("journal"))) {
+            files.createDirectories(data.resolve("logs"));
+            files.syncDirectory(data);
+            files.syncDirectory(data.getParent());
         }
-        journal = new Journal(files, DATA, LOGS, clock, tasks::add, took -> {});
+        journal = new Journal(files, data, data.resolve("logs"), clock, tasks::add, took -> {});
         journal.start(journalBytes);
     }
 
@@ -54,12 +60,12 @@ final class JournaledNode {
                         files,
                         clock,
                         tasks::add,
-                        new DiskReserve(files, DATA, clock, 0),
+                        new DiskReserve(files, data, clock, 0),
                         listener,
                         new ProducerLimit(100),
                         Optional.of(journal),
                         Optional.empty()),
-                directory(number),
+                data.resolve(DATA.relativize(directory(number))),
                 partition(number),
                 config,
                 OptionalLong.empty());
