@@ -10,6 +10,7 @@ import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.SegmentFile;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.DamagedRange;
+import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.logstore.segment.FileRange;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.model.batch.ProducedBatch;
@@ -93,6 +94,7 @@ public final class LogSalvage {
         for (var holes : bySegment.entrySet()) {
             rewrite(holes.getKey(), holes.getValue());
         }
+        Suspicion.clear(files, log.directory()); // the operator has accepted the loss
         return finish();
     }
 

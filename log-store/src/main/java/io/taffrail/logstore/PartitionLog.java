@@ -14,6 +14,7 @@ import io.taffrail.logstore.recovery.LogRecovery;
 import io.taffrail.logstore.recovery.ProducerRecovery;
 import io.taffrail.logstore.recovery.RecoveredLog;
 import io.taffrail.logstore.recovery.RecoveryReport;
+import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.logstore.segment.DamagedEntryException;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
@@ -90,6 +91,7 @@ public final class PartitionLog implements AutoCloseable {
     private final LeaderEpochs epochs;
     private final LogWriter writer;
     private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
+    private volatile boolean suspicionReported; // and still on disk
     private long checkpointedEndOffset = -1; // log end offset at the last checkpoint
 
     /**
@@ -136,7 +138,12 @@ public final class PartitionLog implements AutoCloseable {
                                 Optional.of(
                                         "only its node can replay it. Start that node, and stop it with SIGTERM"));
         RecoveredLog recovered =
-                LogRecovery.run(context, config.flush(), cleanEndOffset, notReplayed);
+                LogRecovery.run(
+                        context,
+                        config.flush(),
+                        cleanEndOffset,
+                        notReplayed,
+                        environment.journal().isPresent());
         recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
         return new PartitionLog(environment, fence, files, context, config, recovered);
     }
@@ -244,6 +251,21 @@ public final class PartitionLog implements AutoCloseable {
     /** Returns what recovery found when the log was opened. */
     public RecoveryReport recoveryReport() {
         return recoveryReport;
+    }
+
+    /**
+     * Called when the controller knows that this log was suspect. Until then, each opening reports
+     * it again (P17). Does not block: {@link #noteHighWatermark} or {@link #close} stores it.
+     */
+    public void suspicionReported() {
+        suspicionReported = true;
+    }
+
+    private void clearReportedSuspicion() throws IOException {
+        if (suspicionReported) {
+            Suspicion.clear(files, directory());
+            suspicionReported = false;
+        }
     }
 
     /** Returns the first offset that can be read. */
@@ -793,10 +815,13 @@ public final class PartitionLog implements AutoCloseable {
 
     /**
      * Writes the high watermark to disk if it has risen, so that the next opening knows it even
-     * after {@code kill -9}. Costs one small write and forces nothing. Call this about once a
-     * second.
+     * after {@code kill -9}. Costs one small write and forces nothing, except once after {@link
+     * #suspicionReported}. Call this about once a second.
      */
     public void noteHighWatermark() throws IOException {
+        if (suspicionReported) {
+            changingInUpkeep(this::clearReportedSuspicion);
+        }
         if (claims.hasUnnotedHighWatermark()) {
             changingInUpkeep(() -> claims.noteHighWatermark(durableEndOffset()));
         }
@@ -1086,6 +1111,7 @@ public final class PartitionLog implements AutoCloseable {
             guard.exclusively(
                     false,
                     () -> {
+                        clearReportedSuspicion();
                         segments.close(writer.producers());
                         claims.closeAt(logEndOffset()); // forces the directory too
                         groupCommit.forced(logEndOffset());

@@ -118,7 +118,8 @@ final class ReplayScenario implements Scenario {
     /** A replay does not change the journal, so each run does the same work. */
     private static double replay(Workspace workspace, Path logsDirectory) throws IOException {
         long began = System.nanoTime();
-        if (!JournalReplay.run(workspace.files(), workspace.directory(), logsDirectory)) {
+        if (JournalReplay.run(workspace.files(), workspace.directory(), logsDirectory)
+                != JournalReplay.Outcome.INTACT) {
             throw new IllegalStateException("the journal is damaged");
         }
         return Settings.megabytesPerSecond(JOURNAL_BYTES, began);

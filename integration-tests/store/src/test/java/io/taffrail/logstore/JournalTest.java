@@ -26,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -399,6 +400,8 @@ class JournalTest {
         assertThat(logs)
                 .extracting(log -> log.recoveryReport().outcome())
                 .containsOnly(Outcome.SUSPECT);
+        logs.get(0).suspicionReported();
+        logs.get(0).noteHighWatermark();
         appendToAll();
         appendToAll();
         long end = logs.get(0).logEndOffset();
@@ -429,6 +432,97 @@ class JournalTest {
         start();
 
         requireSuspectOnce();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {PAGE, 2 * PAGE + 600, 3 * PAGE})
+    void aShortenedJournalMakesTheLogsSuspect(int size) throws IOException {
+        for (int round = 0; round < 4; round++) {
+            appendToAll();
+        }
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.truncateQuietly(JOURNAL, size);
+        start();
+
+        assertThat(logs.get(LOG_COUNT - 1).logEndOffset()).isEqualTo(1 + size / PAGE);
+        requireSuspectOnce();
+    }
+
+    @Test
+    void aDamagedJournalIsKeptAndItsLaterRecordsContinueOtherLogs() throws IOException {
+        acknowledge(logs.get(0), "in a damaged round");
+        var unused = append(logs.get(1), "in a damaged block".repeat(100));
+        acknowledge(logs.get(2), "behind that block");
+        appendToAll();
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.flipBit(JOURNAL, 100, 1);
+        disk.flipBit(JOURNAL, PAGE + 600, 1);
+        byte[] damaged = disk.contents(JOURNAL);
+        start();
+
+        assertThat(logs.subList(0, 4))
+                .extracting(PartitionLog::logEndOffset)
+                .containsExactly(1L, 1L, 3L, 2L);
+        requireSuspectOnce();
+        assertThat(disk.contents(DATA.resolve("journal.damaged-1"))).isEqualTo(damaged);
+    }
+
+    @Test
+    void recordsBehindDamageContinueWhatTheSegmentHas() throws IOException {
+        acknowledge(logs.get(0), "damaged, but forced");
+        logs.get(0).flush();
+        acknowledge(logs.get(0), "later");
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.flipBit(JOURNAL, 100, 1);
+        start();
+
+        assertThat(values(0)).containsExactly("value", "damaged, but forced", "later");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, PAGES + 1, PAGES + 6})
+    void aJournalWithoutItsStartIsReplayed(int rounds) throws IOException {
+        for (int round = 0; round < rounds; round++) {
+            appendToAll();
+        }
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        disk.flipBit(DATA.resolve("journal-start"), 30, 1);
+        start();
+
+        requireAll(Outcome.SUSPECT, 1 + rounds);
+    }
+
+    @Test
+    void aLossOfTheJournalIsRememberedUntilItIsReported() throws IOException {
+        appendToAll();
+        disk.deleteQuietly(JOURNAL);
+        cutPowerAndStart();
+        cutPowerAndStart();
+
+        requireSuspectOnce();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1024, 40_960})
+    void aSectorThatAnFsyncDidNotWriteEndsTheLog(int sector) throws IOException {
+        Path segment = JournaledNode.directory(0).resolve("00000000000000000000.log");
+        int from = Math.max(sector, (int) disk.size(segment));
+        for (int i = 0; i < 5; i++) {
+            var unused = append(logs.get(0), "x".repeat(30_000));
+        }
+        disk.powerCut(PowerCut.KEEP_ALL);
+        try (var file = disk.open(segment, OpenMode.READ_WRITE)) {
+            file.write(from, ByteBuffer.allocate(sector + 512 - from));
+        }
+        byte[] torn = disk.contents(segment);
+        start();
+        cutPowerAndStart(); // before the report
+
+        assertThat(logs.get(0).recoveryReport().outcome()).isEqualTo(Outcome.SUSPECT);
+        assertThat(logs.get(0).logEndOffset()).isEqualTo(1 + sector / 30_000);
+        assertThat(disk.contents(segment.resolveSibling("torn-tail")))
+                .isEqualTo(Arrays.copyOfRange(torn, (int) disk.size(segment), torn.length));
+        acknowledge(logs.get(0), "next");
     }
 
     @Test

@@ -5,7 +5,7 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.logstore.recovery.Checkpoint;
-import io.taffrail.logstore.recovery.JournalLoss;
+import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -141,9 +141,9 @@ public final class Journal {
      *     repeated
      */
     public void start(long maxBytes) throws IOException {
-        boolean intact;
+        JournalReplay.Outcome outcome;
         try {
-            intact = JournalReplay.run(files, directory, logsDirectory);
+            outcome = JournalReplay.run(files, directory, logsDirectory);
         } catch (ResourceExhaustedException e) {
             throw e;
         } catch (IOException e) {
@@ -165,8 +165,11 @@ public final class Journal {
                 JournalStart.read(files, directory).orElse(new JournalStart(0, blocks, 0));
         synchronized (startLock) {
             try {
+                if (outcome == JournalReplay.Outcome.LOSS) {
+                    DamagedJournal.keep(files, directory);
+                }
                 file = JournalFile.open(files, directory);
-                if (!intact) {
+                if (outcome != JournalReplay.Outcome.INTACT) {
                     // The old start must never be taken for that of the new contents.
                     deleteStart();
                     file.format();
@@ -242,7 +245,7 @@ public final class Journal {
                 && notReplayed.isPresent()
                 && Checkpoint.readIfIntact(files, log).isEmpty()
                 && JournalReplay.wasUsed(files, log)) {
-            JournalLoss.mark(files, log);
+            Suspicion.JOURNAL_LOST.mark(files, log);
         }
     }
 
@@ -338,7 +341,9 @@ public final class Journal {
             next = end;
             waitingBytes = 0;
         }
-        if (!write(ring, first, round)) {
+        long reached = ring.bytesFor(first, end);
+        long fileBytes = ring.fileBytesFor(reached);
+        if (!write(ring, first, fileBytes, round)) {
             round.forEach(Request::failed);
             return;
         }
@@ -346,20 +351,59 @@ public final class Journal {
             durableEnd = end;
             blocksSinceEarlyForce += end - first;
             roundsSinceEarlyForce++;
-            boolean wrapped = ring.positionOf(end) <= ring.positionOf(first);
-            long reached = wrapped ? (long) ring.blocks() * Block.BYTES : ring.positionOf(end);
             forcedBytes = Math.max(forcedBytes, reached);
+        }
+        if (fileBytes > ring.fileBytes()) {
+            storeSize(fileBytes);
         }
         round.forEach(Request::durable);
     }
 
-    private boolean write(JournalStart ring, long first, List<Request> round) {
+    /** Stores the size of the file, because a shortened one looks like one with fewer rounds. */
+    private void storeSize(long fileBytes) {
+        rounds.begin();
+        try {
+            synchronized (startLock) {
+                if (isRunning()) {
+                    storeStart(0, fileBytes);
+                }
+            }
+        } catch (ResourceExhaustedException | OutOfMemoryError e) { // a write needs direct memory
+            LOG.debug("cannot store the journal's size, so the next round tries again", e);
+        } catch (IOException e) {
+            stop(e);
+        } finally {
+            rounds.end();
+        }
+    }
+
+    /** Raises the values in {@code journal-start}. The caller holds {@link #startLock}. */
+    private void storeStart(long first, long fileBytes) throws IOException {
+        JournalStart raised;
+        synchronized (lock) {
+            raised =
+                    new JournalStart(
+                            Math.max(first, start.first()),
+                            start.blocks(),
+                            forcedBytes,
+                            Math.max(forcedBytes, Math.max(fileBytes, start.fileBytes())));
+        }
+        raised.write(files, directory);
+        synchronized (lock) {
+            start = raised;
+        }
+    }
+
+    private boolean write(JournalStart ring, long first, long fileBytes, List<Request> round) {
         synchronized (fileLock) {
             if (!isRunning()) {
                 return false; // a replay ends at the blocks of a round that failed
             }
             rounds.begin();
             try {
+                if (fileBytes > ring.fileBytes()) {
+                    file.growTo(fileBytes);
+                }
                 file.writeRound(ring, first, round.stream().map(Request::record).toList());
                 onForced.accept(outstanding());
                 return true;
@@ -488,7 +532,7 @@ public final class Journal {
             if (stopped) {
                 empty(moved.emptied(moved.blocks()));
             } else {
-                moved.write(files, directory);
+                storeStart(moved.first(), 0);
             }
         } catch (ResourceExhaustedException e) {
             LOG.debug("cannot free the journal's blocks yet", e);
@@ -500,9 +544,7 @@ public final class Journal {
         }
         synchronized (lock) {
             full = false;
-            if (!stopped) {
-                start = moved;
-            } else if (state == State.PAUSED) {
+            if (stopped && state == State.PAUSED) {
                 state = State.RUNNING;
             }
         }

@@ -57,6 +57,15 @@ final class JournalFile implements Closeable {
         file.force();
     }
 
+    /** Extends the file with zeros, and writes only the last page. The next round forces that. */
+    void growTo(long bytes) throws IOException {
+        if (file.size() < bytes) {
+            file.write(
+                    bytes - Block.PAGE_BYTES,
+                    buffer.slice(0, Block.PAGE_BYTES).put(0, new byte[Block.PAGE_BYTES]));
+        }
+    }
+
     /** Writes records to the blocks from {@code first} on, and forces them. */
     void writeRound(JournalStart start, long first, List<JournalRecord> records)
             throws IOException {

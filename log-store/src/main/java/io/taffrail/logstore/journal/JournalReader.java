@@ -7,36 +7,104 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Optional;
 
-/** Reader of a journal's records, which also judges how they end. Not thread-safe. */
+/** Reader of a journal's records, which steps over damage. Not thread-safe. */
 final class JournalReader {
     private static final int CHUNK_BYTES = 256 << 10;
 
     private final LogFile file;
     private final JournalStart start;
+    private final long origin; // subtracted from a number to find its place
     private final long fileBytes;
     private final ByteBuffer chunk =
             ByteBuffer.allocate(CHUNK_BYTES).order(ByteOrder.LITTLE_ENDIAN).limit(0);
     private long chunkPosition;
     private long next; // number of the first block that has not been read
     private ByteBuffer payload = ByteBuffer.allocate(0);
+    private Optional<String> damage = Optional.empty();
 
     JournalReader(LogFile file, JournalStart start) throws IOException {
+        this(file, start, 0);
+    }
+
+    private JournalReader(LogFile file, JournalStart start, long origin) throws IOException {
         this.file = file;
         this.start = start;
+        this.origin = origin;
         this.fileBytes = file.size();
         this.next = start.first();
     }
 
-    /** Returns the next record, or empty if there is no further complete one. */
-    Optional<JournalRecord> next() throws IOException {
-        ByteBuffer header = ByteBuffer.allocate(JournalRecord.HEADER_BYTES);
-        if (!fill(header)) {
-            return Optional.empty();
+    /**
+     * Returns a reader of the lap that ends with the newest block, for a journal without its start.
+     */
+    static JournalReader withoutStart(LogFile file) throws IOException {
+        int blocks = Math.toIntExact(file.size() / Block.BYTES);
+        JournalReader places = new JournalReader(file, new JournalStart(0, blocks, 0));
+        long newest = -1;
+        long origin = 0;
+        boolean used = false;
+        for (int place = 0; place < blocks; place++) {
+            int at = places.load(place);
+            if (Block.isIntact(places.chunk, at)) {
+                // The first page alone may be left from an earlier process, which used the same
+                // keys.
+                used |= place >= Block.PER_PAGE;
+                if (Block.number(places.chunk, at) > newest) {
+                    newest = Block.number(places.chunk, at);
+                    origin = newest - place - blocks;
+                }
+            }
         }
-        ByteBuffer entries = ByteBuffer.allocate(JournalRecord.entriesBytes(header));
-        return fill(entries)
-                ? Optional.of(JournalRecord.parse(header, entries.flip()))
-                : Optional.empty();
+        JournalReader reader =
+                new JournalReader(
+                        file, new JournalStart(newest + 1 - blocks, used ? blocks : 0, 0), origin);
+        reader.damage = Optional.of(JournalStart.FILE_NAME + " is missing or damaged");
+        reader.skipToRound();
+        return reader;
+    }
+
+    /** Returns the next intact record, or empty if there is no further one. */
+    Optional<JournalRecord> next() throws IOException {
+        while (true) {
+            ByteBuffer header = ByteBuffer.allocate(JournalRecord.HEADER_BYTES);
+            if (fill(header)) {
+                ByteBuffer entries = ByteBuffer.allocate(JournalRecord.entriesBytes(header));
+                if (fill(entries)) {
+                    return Optional.of(JournalRecord.parse(header, entries.flip()));
+                }
+                if (isDamaged() && skipRest(entries)) {
+                    continue;
+                }
+            }
+            if (!isDamaged() || next == start.limit()) {
+                return Optional.empty();
+            }
+            skipToRound();
+        }
+    }
+
+    /**
+     * Skips a record with bad blocks. Returns false if the next record may begin in one of them.
+     */
+    private boolean skipRest(ByteBuffer entries) throws IOException {
+        while (!fill(entries)) {
+            if (entries.remaining() < Block.PAYLOAD_BYTES || next == start.limit()) {
+                return false;
+            }
+            entries.position(entries.position() + Block.PAYLOAD_BYTES);
+            next++;
+        }
+        return true;
+    }
+
+    /**
+     * Searches no payload for a header, because the bytes of a user's record could look like one.
+     */
+    private void skipToRound() throws IOException {
+        while (next < start.limit()
+                && !(isWritten(next) && Block.roundStart(chunk, load(next)) == next)) {
+            next++;
+        }
     }
 
     private boolean fill(ByteBuffer target) throws IOException {
@@ -54,23 +122,31 @@ final class JournalReader {
         return true;
     }
 
-    /**
-     * Returns why acknowledged records may be missing, or empty if the journal ends where a round
-     * was not written or not finished. Call this after the last record.
-     */
-    Optional<String> damage() throws IOException {
-        if (fileBytes < start.forcedBytes()) {
+    /** Returns why acknowledged records may be missing from those that were read so far. */
+    Optional<String> damage() {
+        return damage;
+    }
+
+    private boolean isDamaged() throws IOException {
+        if (damage.isEmpty()) {
+            damage = judgeEnd();
+        }
+        return damage.isPresent();
+    }
+
+    /** Returns empty if the journal ends here, because a round was not written or not finished. */
+    private Optional<String> judgeEnd() throws IOException {
+        if (fileBytes < start.fileBytes()) {
             return Optional.of(
-                    "it has %d bytes, but had at least %d"
-                            .formatted(fileBytes, start.forcedBytes()));
+                    "it has %d bytes, but had at least %d".formatted(fileBytes, start.fileBytes()));
         }
         if (next < start.limit() && !isUnwritten(next)) {
-            return Optional.of("the block at byte " + start.positionOf(next) + " is damaged");
+            return Optional.of("the block at byte " + positionOf(next) + " is damaged");
         }
         for (long later = next + 1; later < start.limit(); later++) {
             // A round begins only after the one before it was forced.
             if (isWritten(later) && Block.roundStart(chunk, load(later)) > next) {
-                return Optional.of("the block at byte " + start.positionOf(next) + " is lost");
+                return Optional.of("the block at byte " + positionOf(next) + " is lost");
             }
         }
         return Optional.empty();
@@ -92,16 +168,20 @@ final class JournalReader {
         int at = load(number);
         return Block.isIntact(chunk, at)
                 ? Block.number(chunk, at) < number
-                : Block.isZeros(chunk, at) && start.positionOf(number) >= start.forcedBytes();
+                : Block.isZeros(chunk, at) && positionOf(number) >= start.forcedBytes();
+    }
+
+    private long positionOf(long number) {
+        return start.positionOf(number - origin);
     }
 
     private boolean exists(long number) {
-        return start.positionOf(number) + Block.BYTES <= fileBytes;
+        return positionOf(number) + Block.BYTES <= fileBytes;
     }
 
     /** Reads the place of a block if necessary, and returns its index in the chunk. */
     private int load(long number) throws IOException {
-        long position = start.positionOf(number);
+        long position = positionOf(number);
         if (position < chunkPosition || position + Block.BYTES > chunkPosition + chunk.limit()) {
             chunkPosition = position;
             file.read(position, chunk.clear());

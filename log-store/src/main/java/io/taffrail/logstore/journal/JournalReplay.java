@@ -6,7 +6,7 @@ import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
-import io.taffrail.logstore.recovery.JournalLoss;
+import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Replay of a journal into the segments of its logs, before any of them is opened. It does not
  * change the journal, so it may be interrupted and repeated. Logs that may lack acknowledged
- * records afterwards get a {@link JournalLoss}. Not thread-safe.
+ * records afterwards get a {@link Suspicion}. Not thread-safe.
  */
 public final class JournalReplay {
     private static final Logger LOG = LoggerFactory.getLogger(JournalReplay.class);
@@ -31,64 +31,128 @@ public final class JournalReplay {
 
     private final FileSystem files;
     private final Path directory;
-    private final Path logsDirectory;
+    private final List<Path> candidates;
     private final Map<JournalRecord.Log, LogReplay> logs = new LinkedHashMap<>();
     private final List<Path> withKey = new ArrayList<>();
     private final List<Path> withoutCheckpoint = new ArrayList<>();
+    private boolean holdsRecords; // or damage that may have been records
+    private long replayedBytes;
 
-    private JournalReplay(FileSystem files, Path directory, Path logsDirectory) {
+    /** Result of a replay. */
+    public enum Outcome {
+        INTACT,
+        /** The journal is missing or damaged, but no log needs it. */
+        UNNEEDED,
+        /** The journal is missing or damaged, and its logs are suspect. */
+        LOSS
+    }
+
+    private JournalReplay(FileSystem files, Path directory, List<Path> candidates) {
         this.files = files;
         this.directory = directory;
-        this.logsDirectory = logsDirectory;
+        this.candidates = candidates;
     }
 
     /**
      * Replays the journal in {@code directory} into the logs below {@code logsDirectory}. Durable
-     * when it returns. Returns whether there was an intact journal.
+     * when it returns.
      */
-    public static boolean run(FileSystem files, Path directory, Path logsDirectory)
+    public static Outcome run(FileSystem files, Path directory, Path logsDirectory)
             throws IOException {
-        JournalReplay replay = new JournalReplay(files, directory, logsDirectory);
+        JournalReplay replay = new JournalReplay(files, directory, files.list(logsDirectory));
         try {
-            return replay.run();
+            return replay.finish(replay.write());
         } finally {
-            for (LogReplay log : replay.logs.values()) {
-                log.close();
-            }
+            replay.closeLogs();
         }
     }
 
-    private boolean run() throws IOException {
-        Path path = directory.resolve(JournalFile.FILE_NAME);
-        Optional<JournalStart> start = JournalStart.read(files, directory);
-        if (start.isEmpty() || !files.exists(path)) {
-            findLogs();
-            markLoss(
-                    start.isEmpty()
-                            ? JournalStart.FILE_NAME + " is missing or damaged"
-                            : "it is missing");
-            return false;
+    /**
+     * Writes the records of one log to its segments, and nothing else. Returns why the log may
+     * still lack acknowledged records.
+     */
+    public static Optional<String> writeSegments(FileSystem files, Path directory, Path log)
+            throws IOException {
+        JournalReplay replay = new JournalReplay(files, directory, List.of(log));
+        try {
+            Optional<String> damage = replay.write();
+            if (replay.withKey.isEmpty()) {
+                return replay.holdsRecords && !replay.withoutCheckpoint.isEmpty()
+                        ? Optional.of(
+                                "its records in the journal cannot be found without its checkpoint")
+                        : Optional.empty();
+            }
+            return damage.map(replay::describe);
+        } finally {
+            replay.closeLogs();
         }
+    }
+
+    private void closeLogs() throws IOException {
+        for (LogReplay log : logs.values()) {
+            log.close();
+        }
+    }
+
+    /** Writes the intact records to their segments. Returns the journal's damage. */
+    private Optional<String> write() throws IOException {
+        Path path = directory.resolve(JournalFile.FILE_NAME);
+        if (!files.exists(path)) {
+            findLogs();
+            return Optional.of("it is missing");
+        }
+        Optional<JournalStart> start = JournalStart.read(files, directory);
         try (LogFile file = files.open(path, OpenMode.READ)) {
-            JournalReader reader = new JournalReader(file, start.get());
+            JournalReader reader =
+                    start.isPresent()
+                            ? new JournalReader(file, start.get())
+                            : JournalReader.withoutStart(file);
             Optional<JournalRecord> first = reader.next();
             if (first.isEmpty() && reader.damage().isEmpty()) {
-                return true; // as after each clean stop: no log's checkpoint must be read
+                return Optional
+                        .empty(); // as after each clean stop: no log's checkpoint must be read
             }
+            holdsRecords = first.isPresent() || start.isPresent();
             findLogs();
             replay(first, reader);
-            markLogsWithoutCheckpoint();
-            Optional<String> damage = reader.damage();
-            if (damage.isPresent()) {
-                markLoss(damage.get());
-            }
-            return damage.isEmpty();
+            return reader.damage();
         }
+    }
+
+    private Outcome finish(Optional<String> damage) throws IOException {
+        for (LogReplay log : logs.values()) {
+            log.finish();
+        }
+        if (holdsRecords) {
+            LOG.info("replayed {} bytes of the journal for {} logs", replayedBytes, logs.size());
+        }
+        if (holdsRecords || !withKey.isEmpty()) {
+            markLoss(withoutCheckpoint); // without its key, it is unknown which records are a log's
+        }
+        if (damage.isEmpty()) {
+            return Outcome.INTACT;
+        }
+        if (withKey.isEmpty()) {
+            return Outcome.UNNEEDED; // also if there never was a journal
+        }
+        LOG.error(
+                "{}. {} logs may lack their last records. They are suspect until they have been compared with other replicas",
+                describe(damage.get()),
+                withKey.size());
+        markLoss(withKey);
+        return Outcome.LOSS;
+    }
+
+    private String describe(String damage) {
+        return "cannot replay all of "
+                + directory.resolve(JournalFile.FILE_NAME)
+                + ", because "
+                + damage;
     }
 
     /** Finds the logs by their checkpoints, so that those that were set aside are found too. */
     private void findLogs() throws IOException {
-        for (Path log : files.list(logsDirectory)) {
+        for (Path log : candidates) {
             if (!files.isDirectory(log)) {
                 continue;
             }
@@ -105,7 +169,7 @@ public final class JournalReplay {
                                 partition.topicId(),
                                 partition.partition(),
                                 checkpoint.get().journalKey()),
-                        new LogReplay(files, log, checkpoint.get().recoveryPoint()));
+                        new LogReplay(files, log, checkpoint.get()));
             }
         }
     }
@@ -116,13 +180,12 @@ public final class JournalReplay {
     }
 
     private void replay(Optional<JournalRecord> first, JournalReader reader) throws IOException {
-        long bytes = 0;
         int collected = 0;
         for (Optional<JournalRecord> next = first; next.isPresent(); next = reader.next()) {
             LogReplay log = logs.get(next.get().log());
             if (log != null) {
-                log.add(next.get());
-                bytes += next.get().bytes();
+                log.add(next.get(), reader.damage().isPresent());
+                replayedBytes += next.get().bytes();
                 collected += next.get().bytes();
             }
             if (collected >= COLLECTED_BYTES) {
@@ -131,10 +194,6 @@ public final class JournalReplay {
             }
         }
         writeAll();
-        for (LogReplay log : logs.values()) {
-            log.finish();
-        }
-        LOG.info("replayed {} bytes of the journal for {} logs", bytes, logs.size());
     }
 
     private void writeAll() throws IOException {
@@ -143,26 +202,9 @@ public final class JournalReplay {
         }
     }
 
-    /** Without its key, it is unknown which records belong to a log. */
-    private void markLogsWithoutCheckpoint() throws IOException {
-        for (Path log : withoutCheckpoint) {
-            JournalLoss.mark(files, log);
-        }
-    }
-
-    private void markLoss(String why) throws IOException {
-        if (withKey.isEmpty()) {
-            return; // also if there never was a journal
-        }
-        LOG.error(
-                "cannot replay all of {}, because {}. {} logs may lack their last records. They are"
-                        + " suspect until they have been compared with other replicas",
-                directory.resolve(JournalFile.FILE_NAME),
-                why,
-                withKey.size());
-        markLogsWithoutCheckpoint();
-        for (Path log : withKey) {
-            JournalLoss.mark(files, log);
+    private void markLoss(List<Path> suspects) throws IOException {
+        for (Path log : suspects) {
+            Suspicion.JOURNAL_LOST.mark(files, log);
         }
     }
 }

@@ -15,11 +15,34 @@ import java.util.Optional;
  * @param first number of the first block that a replay must read; a round begins there
  * @param blocks capacity of the journal, a multiple of a page; block n is at place n modulo this
  * @param forcedBytes size up to which the journal's file is known to hold blocks
+ * @param fileBytes size that the file is known to have; it includes every acknowledged round
  */
-record JournalStart(long first, int blocks, long forcedBytes) {
+record JournalStart(long first, int blocks, long forcedBytes, long fileBytes) {
     static final String FILE_NAME = "journal-start";
 
     private static final String KIND = "taffrail-journal-start 1";
+
+    // Limits of a step in which the file grows. Each step costs two fsyncs.
+    private static final int LEAST_GROWTH_BYTES = 64 << 10;
+    private static final int MOST_GROWTH_BYTES = 4 << 20;
+
+    JournalStart(long first, int blocks, long forcedBytes) {
+        this(first, blocks, forcedBytes, forcedBytes);
+    }
+
+    /** Returns the size of the file that the blocks from {@code from} to {@code end} need. */
+    long bytesFor(long from, long end) {
+        boolean wraps = positionOf(end) <= positionOf(from);
+        return wraps ? (long) blocks * Block.BYTES : positionOf(end);
+    }
+
+    /** Returns the size that the file must get if {@code neededBytes} of it are used. */
+    long fileBytesFor(long neededBytes) {
+        long growth = Math.max(LEAST_GROWTH_BYTES, Math.min(MOST_GROWTH_BYTES, neededBytes));
+        return neededBytes <= fileBytes
+                ? fileBytes
+                : Math.min((long) blocks * Block.BYTES, neededBytes + growth);
+    }
 
     /** Returns the position of a block in the journal's file. */
     long positionOf(long number) {
@@ -43,7 +66,8 @@ record JournalStart(long first, int blocks, long forcedBytes) {
                         List.of(
                                 "first_block " + first,
                                 "blocks " + blocks,
-                                "forced_bytes " + forcedBytes));
+                                "forced_bytes " + forcedBytes,
+                                "file_bytes " + fileBytes));
     }
 
     /** Reads the file in a data directory. Returns empty if it is missing or damaged. */
@@ -56,8 +80,12 @@ record JournalStart(long first, int blocks, long forcedBytes) {
     }
 
     private static JournalStart parse(List<String> lines) {
+        // Earlier versions neither write nor read the fourth line.
         return new JournalStart(
-                value(lines.get(0)), Math.toIntExact(value(lines.get(1))), value(lines.get(2)));
+                value(lines.get(0)),
+                Math.toIntExact(value(lines.get(1))),
+                value(lines.get(2)),
+                value(lines.get(lines.size() > 3 ? 3 : 2)));
     }
 
     private static long value(String line) {

@@ -10,6 +10,8 @@
  *   <li><b>round</b>: Some of its blocks. None of its records was acknowledged. The replay ends at
  *       the first block that is missing. A round begins in a page of its own, so it cannot harm the
  *       rounds before it.
+ *   <li><b>growth</b>: The file grows by more than its round needs. {@code journal-start} gets the
+ *       size after the fsync and before the acknowledgement.
  *   <li><b>checkpoint</b>: The segments are forced before {@code journal-start} moves, and that
  *       file is durable before a block is overwritten.
  *   <li><b>replay</b>: Some bytes are back in their segments. The journal is unchanged until all of

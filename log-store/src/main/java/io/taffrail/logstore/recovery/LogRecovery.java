@@ -5,6 +5,7 @@ import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.files.DamagedFileException;
+import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SmallFile;
 import io.taffrail.logstore.producer.ProducerSnapshot;
@@ -12,6 +13,7 @@ import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.DamagedRange.Kind;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.logstore.recovery.SegmentScan.BadTail;
+import io.taffrail.logstore.segment.FileRange;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.SegmentSummary;
@@ -47,6 +49,7 @@ public final class LogRecovery {
 
     private final SegmentContext context;
     private final FlushPolicy flush;
+    private final boolean ofNode;
     private final List<String> notes = new ArrayList<>();
     private final List<DamagedRange> damage = new ArrayList<>();
     private final List<Segment> segments = new ArrayList<>();
@@ -62,11 +65,12 @@ public final class LogRecovery {
     private long bytesCut;
     private long bytesScanned;
     private boolean cutMayHaveBeenAcknowledged;
-    private boolean journalLost;
+    private boolean marked; // with a suspicion, before this recovery
     private boolean closedInOrder = true; // until proven otherwise
 
-    private LogRecovery(SegmentContext context, FlushPolicy flush) {
+    private LogRecovery(SegmentContext context, FlushPolicy flush, boolean ofNode) {
         this.context = context;
+        this.ofNode = ofNode;
         this.flush = flush;
         this.scannedEpochs = LeaderEpochs.none(context.files(), context.directory());
     }
@@ -78,6 +82,8 @@ public final class LogRecovery {
      *     (P3)
      * @param notReplayed why the journal of the log's data directory has not been replayed; empty
      *     if it has
+     * @param ofNode whether a controller must learn of a truncated tail, so that it leaves a {@link
+     *     Suspicion}
      * @throws NewerFormatException if an entry has a newer format than this version can read
      * @throws IOException if the log needs that replay, or cannot be read or written
      */
@@ -85,9 +91,10 @@ public final class LogRecovery {
             SegmentContext context,
             FlushPolicy flush,
             OptionalLong cleanEndOffset,
-            Optional<String> notReplayed)
+            Optional<String> notReplayed,
+            boolean ofNode)
             throws IOException {
-        return new LogRecovery(context, flush).run(cleanEndOffset, notReplayed);
+        return new LogRecovery(context, flush, ofNode).run(cleanEndOffset, notReplayed);
     }
 
     private RecoveredLog run(OptionalLong cleanEndOffset, Optional<String> notReplayed)
@@ -112,9 +119,6 @@ public final class LogRecovery {
         } finally {
             active.rest();
             fsyncedEnd.close();
-        }
-        if (journalLost) {
-            JournalLoss.unmark(files(), context.directory());
         }
         RecoveryReport report = report(epochs);
         return new RecoveredLog(
@@ -164,9 +168,11 @@ public final class LogRecovery {
             }
             closedInOrder = false;
         }
-        journalLost = JournalLoss.isMarked(files(), context.directory());
-        if (journalLost) {
-            notes.add("records that were only in the journal may be lost");
+        for (Suspicion each : Suspicion.values()) {
+            if (each.isMarked(files(), context.directory())) {
+                marked = true;
+                notes.add(each.meaning());
+            }
         }
     }
 
@@ -294,7 +300,8 @@ public final class LogRecovery {
                         base,
                         lastEpoch,
                         checkpoint.recoveryPoint(),
-                        fsyncedEnd.offset());
+                        fsyncedEnd.offset(),
+                        tearableOffset());
         if (flush == FlushPolicy.COMMIT && scan.unforcedPosition().isPresent()) {
             writeAgain(scan.path(), scan.unforcedPosition().getAsLong(), scan.summary().logBytes());
         }
@@ -312,8 +319,13 @@ public final class LogRecovery {
             endOffset = nextBase.orElse(endOffset);
             return false;
         }
+        if (!tail.runsPastTheEnd()) {
+            suspect();
+        }
+        if (tail.holdsEntries()) {
+            keep(scan, tail);
+        }
         cut(scan, tail);
-        cutMayHaveBeenAcknowledged |= !tail.runsPastTheEnd();
         notes.add("removed " + tail.bytes() + " bytes of a torn tail: " + where);
         return true;
     }
@@ -330,6 +342,35 @@ public final class LogRecovery {
                 file.write(position, buffer.flip());
             }
         }
+    }
+
+    /** Called before a truncation, because the next recovery finds no trace of it. */
+    private void suspect() throws IOException {
+        if (ofNode && flush == FlushPolicy.COMMIT && !cutMayHaveBeenAcknowledged) {
+            Suspicion.TAIL_TRUNCATED.mark(files(), context.directory());
+        }
+        cutMayHaveBeenAcknowledged = true;
+    }
+
+    private void keep(SegmentScan scan, BadTail tail) throws IOException {
+        Path copy = context.directory().resolve("torn-tail");
+        try {
+            new FileRange(files(), scan.path(), tail.position(), tail.position() + tail.bytes())
+                    .saveAs(copy);
+            notes.add("kept the torn tail in " + copy);
+        } catch (DiskFullException e) {
+            if (files().exists(copy)) {
+                files().delete(copy);
+            }
+            notes.add("found no room to keep the torn tail");
+        }
+    }
+
+    /** Returns the offset from which a power failure may have left holes. */
+    private long tearableOffset() {
+        return flush == FlushPolicy.COMMIT
+                ? Math.max(knownEndOffset, fsyncedEnd.highWatermark())
+                : knownEndOffset;
     }
 
     private void cut(SegmentScan scan, BadTail tail) throws IOException {
@@ -349,7 +390,9 @@ public final class LogRecovery {
             Path file = context.file(bases.get(i), SegmentContext.LOG_SUFFIX);
             long bytes = files().size(file);
             bytesCut += bytes;
-            cutMayHaveBeenAcknowledged |= bytes > 0;
+            if (bytes > 0) {
+                suspect();
+            }
             notes.add(
                     "deleted "
                             + file.getFileName()
@@ -498,7 +541,7 @@ public final class LogRecovery {
         if (!damage.isEmpty()) {
             return Outcome.LOST;
         }
-        if (journalLost) {
+        if (marked) {
             return Outcome.SUSPECT;
         }
         if (bytesCut == 0) {

@@ -46,4 +46,9 @@ public record RecoveryReport(
         /** Bytes before the tail are not what was written. Nothing was truncated. */
         CORRUPT
     }
+
+    /** Returns whether acknowledged records may have been lost with the journal (P25). */
+    public boolean lostJournal() {
+        return notes.contains(Suspicion.JOURNAL_LOST.meaning());
+    }
 }

@@ -11,6 +11,7 @@ import io.taffrail.logstore.segment.SegmentSummary;
 import io.taffrail.model.batch.EntryCheck;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,13 +21,17 @@ import java.util.OptionalLong;
 /**
  * Scan of one segment from front to back. Reads only headers below the recovery point, and every
  * byte above it. Checks that offsets and epochs continue those before. Steps over damage if a valid
- * entry follows it, and stops at damage otherwise. Changes nothing.
+ * entry follows it, and stops at damage otherwise. Also stops at a sector that a power failure has
+ * left unwritten (P17). Changes nothing.
  */
 final class SegmentScan {
+    private static final int SECTOR_BYTES = 512;
+
     private final SegmentContext context;
     private final LeaderEpochs epochs;
     private final Path path;
     private final long fsyncedEndOffset;
+    private final long tearableOffset;
     private final List<DamagedRange> damage = new ArrayList<>();
 
     private SegmentSummary summary;
@@ -37,13 +42,19 @@ final class SegmentScan {
     private OptionalLong unforcedPosition = OptionalLong.empty();
 
     /**
-     * Bytes at the end of the file that are not a valid entry.
+     * Bytes at the end of the file that do not begin with a valid entry.
      *
      * @param bytes number of bytes from the end of the last valid entry to the end of the file
      * @param runsPastTheEnd whether the file ends inside the entry, which was then never written
      *     completely and so never acknowledged
+     * @param holdsEntries whether valid entries follow the bad one
      */
-    record BadTail(long position, long bytes, EntryCheck check, boolean runsPastTheEnd) {}
+    record BadTail(
+            long position,
+            long bytes,
+            EntryCheck check,
+            boolean runsPastTheEnd,
+            boolean holdsEntries) {}
 
     /**
      * Scans the segment at {@code baseOffset}.
@@ -51,6 +62,7 @@ final class SegmentScan {
      * @param epochs receives each leader epoch that is found
      * @param lastEpoch leader epoch of the entry before this segment; -1 if there is none
      * @param fsyncedEndOffset offset below which an fsync is known to have succeeded
+     * @param tearableOffset offset from which no entry is known to have been durable
      * @throws NewerFormatException if an intact entry has a format that this version cannot read
      */
     static SegmentScan run(
@@ -59,10 +71,12 @@ final class SegmentScan {
             long baseOffset,
             int lastEpoch,
             long recoveryPoint,
-            long fsyncedEndOffset)
+            long fsyncedEndOffset,
+            long tearableOffset)
             throws IOException {
         SegmentScan scan =
-                new SegmentScan(context, epochs, baseOffset, lastEpoch, fsyncedEndOffset);
+                new SegmentScan(
+                        context, epochs, baseOffset, lastEpoch, fsyncedEndOffset, tearableOffset);
         try (LogFile file = context.files().open(scan.path, OpenMode.READ)) {
             long size = file.size();
             long position = scan.scan(file, Depth.HEADERS, 0, size, recoveryPoint);
@@ -76,8 +90,10 @@ final class SegmentScan {
             LeaderEpochs epochs,
             long baseOffset,
             int lastEpoch,
-            long fsyncedEndOffset) {
+            long fsyncedEndOffset,
+            long tearableOffset) {
         this.fsyncedEndOffset = fsyncedEndOffset;
+        this.tearableOffset = tearableOffset;
         this.context = context;
         this.epochs = epochs;
         this.path = context.file(baseOffset, SegmentContext.LOG_SUFFIX);
@@ -108,8 +124,16 @@ final class SegmentScan {
             }
             long bad = scanner.position();
             Optional<Long> next = scanner.findValidEntry(expectedOffset, Math.max(lastEpoch, 0));
-            if (next.isEmpty()) {
-                badTail = new BadTail(bad, size - bad, check, check == EntryCheck.INCOMPLETE);
+            if (next.isEmpty()
+                    || (expectedOffset >= tearableOffset
+                            && hasUnwrittenSector(file, bad, next.get()))) {
+                badTail =
+                        new BadTail(
+                                bad,
+                                size - bad,
+                                check,
+                                check == EntryCheck.INCOMPLETE,
+                                next.isPresent());
                 return size;
             }
             damage.add(
@@ -122,6 +146,23 @@ final class SegmentScan {
             scanner = new EntryScanner(file, context.partition(), depth, next.get(), size);
         }
         return scanner.nextPosition();
+    }
+
+    /**
+     * Returns whether bad bytes have zeros from the start of an append or a sector to the end of
+     * that sector. A power failure leaves that, and a changed bit does not.
+     */
+    private static boolean hasUnwrittenSector(LogFile file, long from, long end)
+            throws IOException {
+        ByteBuffer zeros = ByteBuffer.allocate(SECTOR_BYTES);
+        ByteBuffer sector = ByteBuffer.allocate(SECTOR_BYTES);
+        for (long at = from; at < end; at += sector.limit()) {
+            file.read(at, sector.clear().limit(SECTOR_BYTES - (int) (at % SECTOR_BYTES)));
+            if (sector.flip().equals(zeros.limit(sector.limit()))) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**

@@ -6,9 +6,9 @@
  *
  * <ul>
  *   <li><b>append</b>: Before the write, nothing. During the write, or between the write and the
- *       fsync, the end of the last segment may be short, torn or zeros. Recovery truncates it if no
- *       valid entry follows it and it lies above everything that is known to be durable (P17).
- *       After the fsync, the entries are there.
+ *       fsync, the end of the last segment may be short, torn or zeros. Recovery truncates it if it
+ *       lies above everything that is known to be durable, and has an unwritten sector or no valid
+ *       entry after it (P17). After the fsync, the entries are there.
  *   <li><b>roll</b>: The name of the new segment may be missing. Then nothing in it was
  *       acknowledged, because a flush forces the directory before it reports success. Or the end of
  *       the old segment is torn while the new one has entries. Then both lie above what is known to
