@@ -120,6 +120,11 @@ public final class FaultReporter implements ReplicaFaults {
 
     @Override
     public void reported(Report report) {
+        reported(report, () -> {});
+    }
+
+    @Override
+    public void reported(Report report, Runnable onAccepted) {
         if (report.fault() == ReplicaFault.CONTRADICTS
                 && featureLevel.getAsInt() < FeatureLevel.CONTRADICTIONS) {
             // An older controller would take this log for damaged, and have it deleted. The replica
@@ -129,7 +134,7 @@ public final class FaultReporter implements ReplicaFaults {
         log(report);
         outstanding.incrementAndGet();
         newest.put(report.partition(), report);
-        send(report);
+        send(report, onAccepted);
     }
 
     private static void log(Report report) {
@@ -214,30 +219,33 @@ public final class FaultReporter implements ReplicaFaults {
      * Sends outside of the gRPC context of the call that met the fault, because that call may end
      * first.
      */
-    private void send(Report report) {
+    private void send(Report report, Runnable onAccepted) {
         try {
-            Context.ROOT.run(() -> sendInRootContext(report));
+            Context.ROOT.run(() -> sendInRootContext(report, onAccepted));
         } catch (RuntimeException | Error e) { // without direct memory gRPC cannot send it
             LOG.error("cannot send the report about {}; trying again", report.partition(), e);
-            sendLater(report);
+            sendLater(report, onAccepted);
         }
     }
 
-    private void sendInRootContext(Report report) {
+    private void sendInRootContext(Report report, Runnable onAccepted) {
         int controller = channels.next();
         GrpcFutures.whenDone(
                 ControllerServiceGrpc.newFutureStub(channels.channel(controller))
                         .withDeadlineAfter(TIMEOUT_S, TimeUnit.SECONDS)
                         .reportReplica(request(report)),
-                response -> ended(report),
-                failure -> again(report, controller, Status.fromThrowable(failure)));
+                response -> {
+                    onAccepted.run();
+                    ended(report);
+                },
+                failure -> again(report, onAccepted, controller, Status.fromThrowable(failure)));
     }
 
-    private void again(Report report, int controller, Status status) {
+    private void again(Report report, Runnable onAccepted, int controller, Status status) {
         switch (status.getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> {
                 channels.isNotActive(controller, Optional.empty());
-                sendLater(report);
+                sendLater(report, onAccepted);
             }
             default -> {
                 LOG.warn(
@@ -250,13 +258,13 @@ public final class FaultReporter implements ReplicaFaults {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // sendAgain handles its failures
-    private void sendLater(Report report) {
-        timer.schedule(() -> sendAgain(report), RETRY_MS, TimeUnit.MILLISECONDS);
+    private void sendLater(Report report, Runnable onAccepted) {
+        timer.schedule(() -> sendAgain(report, onAccepted), RETRY_MS, TimeUnit.MILLISECONDS);
     }
 
-    private void sendAgain(Report report) {
+    private void sendAgain(Report report, Runnable onAccepted) {
         if (report.equals(newest.get(report.partition()))) {
-            send(report);
+            send(report, onAccepted);
         } else {
             ended(report);
         }

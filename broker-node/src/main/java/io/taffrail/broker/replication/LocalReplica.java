@@ -198,7 +198,13 @@ final class LocalReplica implements LogListener {
                         entry.leaderEpoch(),
                         said,
                         opened == null ? OptionalInt.empty() : opened.latestEpoch(),
-                        opened == null ? 0 : opened.logEndOffset()));
+                        opened == null ? 0 : opened.logEndOffset()),
+                () -> {
+                    if (opened != null
+                            && (said == ReplicaFault.SUSPECT || said == ReplicaFault.NONE)) {
+                        opened.suspicionReported();
+                    }
+                });
     }
 
     // Events of the log

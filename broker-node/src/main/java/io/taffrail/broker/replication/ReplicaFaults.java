@@ -26,6 +26,14 @@ public interface ReplicaFaults {
     void reported(Report report);
 
     /**
+     * Reports like {@link #reported(Report)}. Runs {@code onAccepted} if the controller accepts it.
+     */
+    default void reported(Report report, Runnable onAccepted) {
+        reported(report);
+        onAccepted.run();
+    }
+
+    /**
      * Called when a replica cannot store what its leader sends, because the disk is full or this
      * process has no file descriptor left. Called again at each attempt.
      *

@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
@@ -232,6 +233,28 @@ class FaultReporterTest {
         call.cancel(null);
         report.succeed();
         awaitAllReported();
+    }
+
+    /** P17: the replica forgets its suspicion then. */
+    @Test
+    void onlyAnAcceptedReportIsConfirmed() throws InterruptedException {
+        List<String> accepted = new CopyOnWriteArrayList<>();
+        ReplicaFaults.Report suspect =
+                new ReplicaFaults.Report(
+                        new TopicPartition("orders", new TopicId(1, 2), 0),
+                        1,
+                        ReplicaFault.SUSPECT,
+                        OptionalInt.empty(),
+                        0);
+
+        reporter.reported(suspect, () -> accepted.add("first"));
+        next().answer().onError(Status.FAILED_PRECONDITION.asRuntimeException());
+        awaitAllReported();
+        reporter.reported(suspect, () -> accepted.add("second"));
+        next().succeed();
+        awaitAllReported();
+
+        assertThat(accepted).containsExactly("second");
     }
 
     @Test
