@@ -63,6 +63,9 @@ final class StrayLogs {
                 "cannot set aside %s, because it is not in %s",
                 directory,
                 logs);
+        if (!files.exists(directory)) {
+            return; // the log of a deleted topic, which another thread has removed meanwhile
+        }
         check(
                 !sinceNanos.containsKey(name),
                 "cannot set aside %s, because there is a stray of it, which should have been"
@@ -80,7 +83,10 @@ final class StrayLogs {
     /** Deletes the closed log in {@code directory} permanently. */
     void remove(Path directory) throws IOException {
         Path doomed = logs.resolve(directory.getFileName() + DELETED);
-        move(directory, doomed);
+        synchronized (this) {
+            files.rename(directory, doomed);
+        }
+        files.syncDirectory(logs);
         deleteTree(doomed);
     }
 

@@ -56,6 +56,16 @@ final class StrayLogsTest {
     }
 
     @Test
+    void aLogThatWasDeletedSinceItWasListedIsNotSetAside() throws IOException {
+        try (DataDirectory directory = open(withLog(1))) {
+            directory.deleteLog(LOG);
+            directory.renameToStray(LOG);
+
+            assertThat(directory.strays()).isEmpty();
+        }
+    }
+
+    @Test
     void setsALogAsideAndBringsItBack() throws IOException {
         SimulatedDisk disk = withLog(1);
         try (DataDirectory directory = open(disk)) {
