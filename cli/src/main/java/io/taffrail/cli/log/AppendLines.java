@@ -130,6 +130,7 @@ final class AppendLines {
 
     private PartitionLog open(ExecutorService flusher, TopicPartition partition)
             throws IOException {
+        directory.requireComplete(directory.replayed(partition));
         LogEnvironment environment =
                 new LogEnvironment(
                         directory.files(),

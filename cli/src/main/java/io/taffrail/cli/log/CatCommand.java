@@ -12,6 +12,7 @@ import io.taffrail.logstore.inspect.LogStep.Damage;
 import io.taffrail.logstore.inspect.LogStep.Entry;
 import io.taffrail.logstore.inspect.LogStep.Misplaced;
 import io.taffrail.logstore.inspect.LogWalk;
+import io.taffrail.logstore.inspect.ReplayedLog;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.io.IOException;
@@ -87,8 +88,8 @@ final class CatCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--from and --max-records must not be negative");
         }
-        LogFiles log = directory.existing();
-        CommittedBatches committed = new CommittedBatches(log);
+        ReplayedLog log = directory.existing();
+        CommittedBatches committed = new CommittedBatches(log.files());
         try (RecordWriter out = writer()) {
             copy(log, committed, out);
         } finally {
@@ -106,8 +107,9 @@ final class CatCommand implements Callable<Integer> {
         };
     }
 
-    private void copy(LogFiles log, CommittedBatches committed, RecordWriter out)
+    private void copy(ReplayedLog replayed, CommittedBatches committed, RecordWriter out)
             throws IOException {
+        LogFiles log = replayed.files();
         // Read this before the entries, because another process may be appending.
         long knownEnd = log.knownDurableEndOffset();
         long start = log.logStartOffset();
@@ -119,6 +121,11 @@ final class CatCommand implements Callable<Integer> {
         long end = start;
         try (LogWalk walk = new LogWalk(log, first)) {
             Optional<LogStep> step = walk.next();
+            if (step.isPresent() && step.get().segment().baseOffset() > first) {
+                throw failed(
+                        "records are lost: no segment has offset %d. '--from %d' reads the rest"
+                                .formatted(first, step.get().segment().baseOffset()));
+            }
             while (left > 0 && step.isPresent()) {
                 if (step.get() instanceof Entry entry) {
                     left -= committed.admit(entry) ? write(entry, first, left, out) : 0;
@@ -136,6 +143,7 @@ final class CatCommand implements Callable<Integer> {
             end = Math.max(end, walk.endOffset());
         }
         if (left > 0) {
+            directory.requireComplete(replayed);
             requireReached(first, end, knownEnd);
         }
     }

@@ -10,6 +10,8 @@ import io.taffrail.logstore.inspect.LogStep.Entry;
 import io.taffrail.logstore.inspect.LogStep.Misplaced;
 import io.taffrail.logstore.inspect.LogStep.SegmentBegins;
 import io.taffrail.logstore.inspect.LogWalk;
+import io.taffrail.logstore.inspect.ReplayedLog;
+import io.taffrail.logstore.inspect.SegmentFile;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -76,14 +78,33 @@ final class DumpCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--records and --segments cannot be used together");
         }
-        LogFiles log = directory.existing();
+        ReplayedLog replayed = directory.existing();
+        LogFiles log = replayed.files();
+        long knownEnd = log.knownDurableEndOffset();
+        long end;
         try (LogPrinter printer = printer();
                 LogWalk walk = new LogWalk(log, from)) {
             for (Optional<LogStep> step = walk.next(); step.isPresent(); step = walk.next()) {
                 print(step.get(), printer);
             }
+            end = walk.endOffset();
         }
+        long start = log.logStartOffset();
+        long firstStored =
+                log.segments().stream().mapToLong(SegmentFile::baseOffset).min().orElse(start);
+        warnOfLoss(start, firstStored);
+        warnOfLoss(Math.max(start, end), knownEnd);
+        directory.requireComplete(replayed);
         return ExitCode.OK;
+    }
+
+    private void warnOfLoss(long fromOffset, long endOffset) {
+        if (fromOffset < endOffset) {
+            streams.err()
+                    .println(
+                            "records are lost: offsets %d to %d were on disk before"
+                                    .formatted(fromOffset, endOffset - 1));
+        }
     }
 
     private LogPrinter printer() throws IOException {

@@ -6,6 +6,7 @@ import io.taffrail.logstore.LogDirectories;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.logstore.inspect.LogFiles;
+import io.taffrail.logstore.inspect.ReplayedLog;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -65,15 +66,15 @@ final class LogDirectory {
         return files;
     }
 
-    /** Returns the existing log, for reading. */
-    LogFiles existing() throws IOException {
+    /** Returns the existing log, for reading, with its records in the journal. */
+    ReplayedLog existing() throws IOException {
         requireDirectory();
         if (!files.exists(path)) {
             throw new CommandFailedException(path + ": there is no such directory");
         }
         Optional<TopicPartition> partition = partition();
         if (partition.isPresent()) {
-            return new LogFiles(files, path, partition.get());
+            return replayed(partition.get());
         }
         if (!LogFiles.isLog(files, path)) {
             throw new CommandFailedException(
@@ -107,6 +108,28 @@ final class LogDirectory {
                             + " one that is empty or does not exist yet");
         }
         return Optional.empty();
+    }
+
+    /** Returns the log with its records in the journal. The directory must exist. */
+    ReplayedLog replayed(TopicPartition partition) throws IOException {
+        // Either the log's directory in data.dir/logs or the path that the user typed may be a
+        // link.
+        Path data = absolutePath().resolve("../..").normalize();
+        if (!files.exists(data.resolve("node.properties"))) {
+            data = path.toRealPath().resolve("../..").normalize();
+        }
+        return ReplayedLog.of(new LogFiles(files, path, partition), data);
+    }
+
+    /** Fails if acknowledged records may be missing at the end of the log. */
+    void requireComplete(ReplayedLog log) throws CommandFailedException {
+        if (log.doubt().isPresent()) {
+            throw new CommandFailedException(
+                    path
+                            + ": "
+                            + log.doubt().get()
+                            + ". Use the log in its data directory, with the journal. If that is damaged, use another replica");
+        }
     }
 
     private Optional<TopicPartition> partition() throws IOException {

@@ -5,7 +5,6 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.logstore.inspect.Finding;
-import io.taffrail.logstore.inspect.LogVerifier;
 import io.taffrail.logstore.inspect.SegmentReport;
 import io.taffrail.logstore.inspect.VerifyReport;
 import java.io.IOException;
@@ -38,7 +37,7 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        VerifyReport report = LogVerifier.run(directory.existing());
+        VerifyReport report = directory.existing().verify();
         try {
             print(report);
         } catch (ReaderGoneException e) {

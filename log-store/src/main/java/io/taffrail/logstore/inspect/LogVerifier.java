@@ -280,6 +280,10 @@ public final class LogVerifier {
                     || name.endsWith(".compacted")
                     || name.equals("compaction-swap")) {
                 note(name, "left by an unfinished operation; opening the log cleans it up");
+            } else if (name.endsWith(".removed")) {
+                note(
+                        name,
+                        "bytes that were removed from the log; delete the file when you no longer need them");
             }
         }
     }
