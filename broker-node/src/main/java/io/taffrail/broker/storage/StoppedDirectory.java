@@ -6,6 +6,7 @@ import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.LogStep;
 import io.taffrail.logstore.inspect.LogWalk;
 import io.taffrail.logstore.journal.JournalReplay;
+import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.cluster.DirectoryId;
@@ -140,6 +141,9 @@ public final class StoppedDirectory implements Closeable {
         List<Long> from = new ArrayList<>();
         log.segments().forEach(segment -> from.add(segment.baseOffset()));
         from.add(Math.max(0, log.knownDurableEndOffset() - 1));
+        boolean damaged =
+                Suspicion.JOURNAL_LOST.isMarked(log.files(), log.directory())
+                        || from.get(0) > start;
         long end = start;
         int epoch = -1;
         for (int i = from.size() - 1; i >= 0 && epoch < 0; i--) {
@@ -148,11 +152,16 @@ public final class StoppedDirectory implements Closeable {
                     if (step.get() instanceof LogStep.Entry entry) {
                         end = Math.max(start, entry.endOffset());
                         epoch = RecordBatchLayout.leaderEpoch(entry.buffer(), entry.at());
+                    } else if (step.get() instanceof LogStep.Damage bytes) {
+                        damaged |= !bytes.isUnfinishedAppend();
+                    } else if (step.get() instanceof LogStep.Misplaced) {
+                        damaged = true;
                     }
                 }
             }
         }
-        return new Survivor.Log(log.partition(), start, end, epoch);
+        return new Survivor.Log(
+                log.partition(), start, end, epoch, damaged || end < log.knownDurableEndOffset());
     }
 
     /** Writer of Raft's folder for the recovered cluster. */

@@ -40,6 +40,14 @@ final class InspectCommand implements Callable<Integer> {
         try (NodeRecovery node = NodeRecovery.open(directory, streams.err()::println)) {
             report = node.inspect();
         }
+        for (Survivor.Log log : report.logs()) {
+            if (log.damaged()) {
+                streams.err()
+                        .println(
+                                log.partition().directoryName()
+                                        + " may lack acknowledged records. 'taffrail log verify' shows why");
+            }
+        }
         if (output.json()) {
             try (JsonLines lines = new JsonLines(streams.out())) {
                 lines.line(json -> ReportFile.write(json, report));

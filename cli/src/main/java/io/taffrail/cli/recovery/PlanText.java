@@ -82,6 +82,8 @@ final class PlanText {
             case NO_REPLICA -> "no replica is left: no leader until an unclean election";
             case MAY_LACK_RECORDS ->
                     "may lack records: the lost replicas alone could acknowledge some";
+            case DAMAGED_REPLICA ->
+                    "damaged replica: its log or journal may lack acknowledged records";
         };
     }
 

@@ -57,6 +57,9 @@ final class ReportFile {
             JsonLines.int64(json, "startOffset", log.startOffset());
             JsonLines.int64(json, "endOffset", log.endOffset());
             json.writeNumberField("lastEpoch", log.lastEpoch());
+            if (log.damaged()) {
+                json.writeBooleanField("damaged", true);
+            }
             json.writeEndObject();
         }
         json.writeEndArray();
@@ -119,7 +122,8 @@ final class ReportFile {
                         log.int32("partition")),
                 log.int64("startOffset"),
                 log.int64("endOffset"),
-                log.int32("lastEpoch"));
+                log.int32("lastEpoch"),
+                log.has("damaged") && Boolean.parseBoolean(log.text("damaged")));
     }
 
     /** Fields of an object: plain values, and lists of objects. */

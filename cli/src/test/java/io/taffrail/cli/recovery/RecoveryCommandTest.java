@@ -10,6 +10,7 @@ import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.ratis.StoredState;
 import io.taffrail.logstore.files.NioFileSystem;
+import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -146,6 +147,27 @@ class RecoveryCommandTest {
         }
 
         assertThat(inspect(0).out()).contains("\"endOffset\":\"3\"");
+    }
+
+    @Test
+    void thePlanListsALogWhoseJournalIsMissing() throws IOException {
+        assertThat(plan(1).out()).doesNotContain("damaged replica");
+        new Checkpoint(ORDERS, 3, 0, 0, 0, 0, 1).write(new NioFileSystem(), log());
+
+        requireDamagedReplica();
+    }
+
+    @Test
+    void thePlanListsALogThatHasLostItsEnd() throws IOException {
+        Files.write(log().resolve("0".repeat(20) + ".log"), new byte[0]);
+
+        requireDamagedReplica();
+    }
+
+    private void requireDamagedReplica() throws IOException {
+        assertThat(inspect(0).err()).contains(ORDERS.directoryName() + " may lack");
+        assertThat(plan(1).out()).containsPattern("orders +0 +damaged replica");
+        assertThat(apply(0, plannedId()).exitCode()).isZero();
     }
 
     @Test

@@ -38,7 +38,12 @@ public record RecoveryReview(
         /** No broker has a log. The partitions get no leader. */
         NO_REPLICA,
         /** The missing replicas alone could have acknowledged records. */
-        MAY_LACK_RECORDS
+        MAY_LACK_RECORDS,
+        /**
+         * A replica may lack records that it has acknowledged, because its log or journal is
+         * damaged.
+         */
+        DAMAGED_REPLICA
     }
 
     /** Partitions of one topic that need attention for the same reason. */

@@ -35,8 +35,19 @@ public record Survivor(
      * Extent of one log.
      *
      * @param lastEpoch leader epoch of the last valid entry; -1 if there is none
+     * @param damaged whether the log may lack records that it has acknowledged
      */
-    public record Log(TopicPartition partition, long startOffset, long endOffset, int lastEpoch) {}
+    public record Log(
+            TopicPartition partition,
+            long startOffset,
+            long endOffset,
+            int lastEpoch,
+            boolean damaged) {
+        /** Creates the extent of a log without known damage. */
+        public Log(TopicPartition partition, long startOffset, long endOffset, int lastEpoch) {
+            this(partition, startOffset, endOffset, lastEpoch, false);
+        }
+    }
 
     public Survivor {
         logs =

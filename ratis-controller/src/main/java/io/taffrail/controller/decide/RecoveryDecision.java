@@ -200,6 +200,7 @@ public final class RecoveryDecision {
         List<Integer> unknown = new ArrayList<>();
         List<Integer> empty = new ArrayList<>();
         List<Integer> doubtful = new ArrayList<>();
+        List<Integer> damaged = new ArrayList<>();
         for (int number = 0; number < count; number++) {
             Optional<PartitionEntry> known = old.image().partition(topic.id(), number);
             SortedMap<Integer, Survivor.Log> logs = topic.logsOf(number);
@@ -213,6 +214,9 @@ public final class RecoveryDecision {
             } else if (partition.replicas().size() - logs.size() >= partition.effectiveMinIsr()) {
                 doubtful.add(number);
             }
+            if (logs.values().stream().anyMatch(Survivor.Log::damaged)) {
+                damaged.add(number);
+            }
         }
         note(
                 topic.known().isEmpty() ? Kind.UNKNOWN_TOPIC : Kind.UNKNOWN_PARTITIONS,
@@ -220,6 +224,7 @@ public final class RecoveryDecision {
                 unknown);
         note(Kind.NO_REPLICA, topic, empty);
         note(Kind.MAY_LACK_RECORDS, topic, doubtful);
+        note(Kind.DAMAGED_REPLICA, topic, damaged);
     }
 
     private TopicEntry asRequested(TopicEntry known) {
