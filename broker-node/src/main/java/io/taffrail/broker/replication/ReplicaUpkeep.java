@@ -159,12 +159,17 @@ public final class ReplicaUpkeep implements AutoCloseable {
         return () -> executor.execute(() -> forEach(taken, pass));
     }
 
+    /** Returns whether a log was corrupt when it was opened, and still is. */
+    static boolean awaitsRepair(PartitionLog log) {
+        return log.recoveryReport().outcome() == RecoveryReport.Outcome.CORRUPT
+                && !log.damage().isEmpty();
+    }
+
     /** Runs a task for each log. A failure in one log does not affect the others. */
     private void forEach(Set<LocalReplica> taken, Pass pass) {
         for (LocalReplica replica : replicas.all()) {
             if (replica.log().isPresent()
-                    && replica.log().get().recoveryReport().outcome()
-                            != RecoveryReport.Outcome.CORRUPT
+                    && !awaitsRepair(replica.log().get())
                     && taken.add(replica)) {
                 try {
                     pass.run(replica, replica.log().get());

@@ -89,6 +89,20 @@ class RecoveryScenarioTest {
         assertThat(disk.contents(file)).hasSize((int) size);
     }
 
+    @Test
+    void aLogThatWasCorruptAtTheStartGetsUpkeepAfterItsRepair() throws IOException {
+        ReplicationScript script = committed("a", "b", "c");
+        flipMiddleBit(script, 2);
+        script.powerCut(2);
+        script.elect(1, 1);
+        script.start(2);
+        assertThat(ReplicaUpkeep.awaitsRepair(script.broker(2).log())).isTrue();
+
+        script.records(2, ReplicaFault.CORRUPT);
+
+        assertThat(ReplicaUpkeep.awaitsRepair(script.broker(2).log())).isFalse();
+    }
+
     /** P18: after the death of a process, the page cache still has data that was never fsynced. */
     @Test
     void p18WhatRecoveryReadsIsOnTheDiskBeforeItIsVouchedFor() throws IOException {
