@@ -60,8 +60,7 @@ final class HighestTime {
             return OptionalLong.empty();
         }
         SegmentSummary summary = segment.summary();
-        EntryScanner scanner =
-                segment.scan(Depth.HEADERS, position.getAsLong(), summary.logBytes());
+        EntryScanner scanner = segment.scan(Depth.WHOLE, position.getAsLong(), summary.logBytes());
         OptionalLong highest = OptionalLong.empty();
         while (!scanner.atEnd() && !highest.equals(OptionalLong.of(summary.maxTimestampMs()))) {
             next(segment, scanner);
@@ -69,7 +68,7 @@ final class HighestTime {
                     >= visible.endOffset()) {
                 break;
             }
-            OptionalLong time = ofEntry(segment, scanner);
+            OptionalLong time = ofEntry(scanner.buffer(), scanner.at());
             if (time.isPresent() && time.getAsLong() >= highest.orElse(minMs)) {
                 highest = time;
             }
@@ -77,21 +76,16 @@ final class HighestTime {
         return highest;
     }
 
-    private OptionalLong ofEntry(Segment segment, EntryScanner headers) throws IOException {
-        ByteBuffer header = headers.buffer();
-        int at = headers.at();
-        if (RecordBatchLayout.recordCount(header, at) == 0
-                || RecordBatchLayout.endOffset(header, at) <= startOffset
-                || visible.aborted().contains(header, at)) {
+    private OptionalLong ofEntry(ByteBuffer entry, int at) throws IOException {
+        if (RecordBatchLayout.recordCount(entry, at) == 0
+                || RecordBatchLayout.endOffset(entry, at) <= startOffset
+                || visible.aborted().contains(entry, at)) {
             return OptionalLong.empty();
         }
-        if (RecordBatchLayout.baseOffset(header, at) >= startOffset) {
-            return OptionalLong.of(type.maxTimestampMs(header, at));
+        if (RecordBatchLayout.baseOffset(entry, at) >= startOffset) {
+            return OptionalLong.of(type.maxTimestampMs(entry, at));
         }
-        EntryScanner whole =
-                segment.scan(Depth.WHOLE, headers.position(), segment.summary().logBytes());
-        next(segment, whole);
-        return ofFirstEntry(whole.buffer(), whole.at());
+        return ofFirstEntry(entry, at);
     }
 
     /**

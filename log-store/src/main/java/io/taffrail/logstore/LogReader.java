@@ -190,7 +190,11 @@ final class LogReader {
         long logBytes = segment.summary().logBytes();
         EntryScanner scanner = segment.scan(Depth.HEADERS, damage.position(), logBytes);
         scanner.next();
-        long from = Math.max(damage.expectedOffset(), segment.baseOffset());
+        // A scan that began at the damage knows only the segment's first offset.
+        long from =
+                damage.expectedOffset() > segment.baseOffset()
+                        ? damage.expectedOffset()
+                        : segment.offsetBeforeDamage(damage.position());
         long end =
                 scanner.findValidEntry(from, 0).isPresent()
                         ? RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at())
@@ -263,6 +267,11 @@ final class LogReader {
      */
     private record Search(boolean complete, Optional<TimedOffset> found) {}
 
+    /** Reports damage if a second read meets it too. A truncation may have disturbed the first. */
+    private void confirm(Segment segment, DamagedEntryException met) throws IOException {
+        scrub(segment.offsetBeforeDamage(met.position()), log.logEndOffset(), 0);
+    }
+
     /** Searches the newest segments first, so that their times rule out most of the older ones. */
     private Search searchHighestTime(Visibility visible) throws IOException {
         long startOffset = log.logStartOffset();
@@ -282,6 +291,9 @@ final class LogReader {
                 if (timeMs.isPresent()) {
                     found = offsetOfTime(segment, timeMs.getAsLong(), visible);
                 }
+            } catch (DamagedEntryException e) {
+                confirm(segment, e);
+                throw e;
             } finally {
                 segment.release();
             }
@@ -302,6 +314,9 @@ final class LogReader {
                 if (found.isPresent()) {
                     return new Search(true, found);
                 }
+            } catch (DamagedEntryException e) {
+                confirm(segment, e);
+                throw e;
             } finally {
                 segment.release();
             }

@@ -86,6 +86,7 @@ final class OriginalSearch {
                 while (!entries.atEnd() && next < end && mayWork()) {
                     EntryCheck check = entries.next();
                     if (check != EntryCheck.VALID) {
+                        log.scrub(next, 0); // reports the damage
                         throw new DamagedEntryException(
                                 segment.path(), entries.position(), next, check);
                     }

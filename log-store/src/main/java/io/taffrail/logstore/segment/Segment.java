@@ -458,8 +458,15 @@ public final class Segment {
                         fromOffset,
                         known,
                         indexes.offsets().floorOfOffset(fromOffset - baseOffset));
-        if (scanner == null
-                || RecordBatchLayout.endOffset(scanner.buffer(), scanner.at()) > endOffset) {
+        if (scanner == null) {
+            return Optional.empty();
+        }
+        if (RecordBatchLayout.endOffset(scanner.buffer(), scanner.at()) > endOffset) {
+            // A damaged last offset must not hide the entry.
+            requireEntryAt(
+                    scanner.position(),
+                    RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at()),
+                    known);
             return Optional.empty();
         }
         long start = scanner.position();
@@ -536,6 +543,20 @@ public final class Segment {
         return position == summary.logBytes() ? summary.endOffset() : rescan(position).endOffset();
     }
 
+    /** Returns the end offset of the intact entries that precede damage at {@code position}. */
+    public long offsetBeforeDamage(long position) throws IOException {
+        OffsetIndex offsets = indexes().offsets();
+        long endOffset = baseOffset;
+        for (long from = position; from > 0 && endOffset == baseOffset; ) {
+            from = offsets.floorOfPosition(from - 1).orElse(0);
+            EntryScanner scanner = scan(Depth.WHOLE, from, position);
+            while (!scanner.atEnd() && scanner.next() == EntryCheck.VALID) {
+                endOffset = RecordBatchLayout.endOffset(scanner.buffer(), scanner.at());
+            }
+        }
+        return endOffset;
+    }
+
     /**
      * Verifies the entry that begins at {@code position}.
      *
@@ -577,6 +598,9 @@ public final class Segment {
             }
             before = scanner.position();
             foundBefore = found;
+        }
+        if (before >= 0 && offset < known.endOffset()) {
+            requireEntryAt(before, foundBefore, known);
         }
         return null;
     }
@@ -621,7 +645,8 @@ public final class Segment {
 
     /**
      * Returns the position of the first entry that has a record with a timestamp of at least {@code
-     * timestampMs}, or empty if there is none.
+     * timestampMs}, or empty if there is none. Verifies the entries that it passes, because only
+     * the checksum of the body covers their times.
      */
     public OptionalLong positionOfTime(long timestampMs) throws IOException {
         SegmentSummary known = summary;
@@ -629,7 +654,7 @@ public final class Segment {
             return OptionalLong.empty();
         }
         EntryScanner scanner =
-                scan(Depth.HEADERS, indexes().times().startOfSearch(timestampMs), known.logBytes());
+                scan(Depth.WHOLE, indexes().times().startOfSearch(timestampMs), known.logBytes());
         long expected = baseOffset;
         while (!scanner.atEnd()) {
             requireValid(scanner.next(), scanner, expected);
