@@ -801,6 +801,7 @@ type ConsumeOpen struct {
 	MaxUncommittedRecords int32                  `protobuf:"varint,7,opt,name=max_uncommitted_records,json=maxUncommittedRecords,proto3" json:"max_uncommitted_records,omitempty"`
 	Reader                *TopicReader           `protobuf:"bytes,8,opt,name=reader,proto3" json:"reader,omitempty"`
 	Paced                 bool                   `protobuf:"varint,9,opt,name=paced,proto3" json:"paced,omitempty"`
+	VerifiesChecksums     bool                   `protobuf:"varint,10,opt,name=verifies_checksums,json=verifiesChecksums,proto3" json:"verifies_checksums,omitempty"`
 	unknownFields         protoimpl.UnknownFields
 	sizeCache             protoimpl.SizeCache
 }
@@ -894,6 +895,13 @@ func (x *ConsumeOpen) GetReader() *TopicReader {
 func (x *ConsumeOpen) GetPaced() bool {
 	if x != nil {
 		return x.Paced
+	}
+	return false
+}
+
+func (x *ConsumeOpen) GetVerifiesChecksums() bool {
+	if x != nil {
+		return x.VerifiesChecksums
 	}
 	return false
 }
@@ -2314,7 +2322,7 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"partitions\x120\n" +
 	"\x05start\x18\x03 \x01(\v2\x1a.taffrail.v1.StartPositionR\x05start\x128\n" +
 	"\tpositions\x18\x04 \x03(\v2\x1a.taffrail.v1.GroupPositionR\tpositions\x12\x1b\n" +
-	"\tuntil_end\x18\x05 \x01(\bR\buntilEnd\"\xd0\x03\n" +
+	"\tuntil_end\x18\x05 \x01(\bR\buntilEnd\"\xff\x03\n" +
 	"\vConsumeOpen\x127\n" +
 	"\n" +
 	"membership\x18\x01 \x01(\v2\x17.taffrail.v1.MembershipR\n" +
@@ -2326,7 +2334,9 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x15max_uncommitted_bytes\x18\x06 \x01(\x05R\x13maxUncommittedBytes\x126\n" +
 	"\x17max_uncommitted_records\x18\a \x01(\x05R\x15maxUncommittedRecords\x120\n" +
 	"\x06reader\x18\b \x01(\v2\x18.taffrail.v1.TopicReaderR\x06reader\x12\x14\n" +
-	"\x05paced\x18\t \x01(\bR\x05paced\"\xf0\x03\n" +
+	"\x05paced\x18\t \x01(\bR\x05paced\x12-\n" +
+	"\x12verifies_checksums\x18\n" +
+	" \x01(\bR\x11verifiesChecksums\"\xf0\x03\n" +
 	"\x0fConsumeResponse\x12.\n" +
 	"\x04next\x18\x01 \x01(\v2\x1a.taffrail.v1.GroupPositionR\x04next\x12%\n" +
 	"\x0ehigh_watermark\x18\x02 \x01(\x03R\rhighWatermark\x12+\n" +

@@ -1285,6 +1285,8 @@ type FetchOpen struct {
 	Routing           Routing                `protobuf:"varint,14,opt,name=routing,proto3,enum=taffrail.v1.Routing" json:"routing,omitempty"`
 	ClientRack        string                 `protobuf:"bytes,15,opt,name=client_rack,json=clientRack,proto3" json:"client_rack,omitempty"`
 	LeaderEpoch       *int32                 `protobuf:"varint,16,opt,name=leader_epoch,json=leaderEpoch,proto3,oneof" json:"leader_epoch,omitempty"`
+	VerifiesChecksums bool                   `protobuf:"varint,17,opt,name=verifies_checksums,json=verifiesChecksums,proto3" json:"verifies_checksums,omitempty"`
+	IncludeEnds       bool                   `protobuf:"varint,18,opt,name=include_ends,json=includeEnds,proto3" json:"include_ends,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1429,6 +1431,20 @@ func (x *FetchOpen) GetLeaderEpoch() int32 {
 		return *x.LeaderEpoch
 	}
 	return 0
+}
+
+func (x *FetchOpen) GetVerifiesChecksums() bool {
+	if x != nil {
+		return x.VerifiesChecksums
+	}
+	return false
+}
+
+func (x *FetchOpen) GetIncludeEnds() bool {
+	if x != nil {
+		return x.IncludeEnds
+	}
+	return false
 }
 
 type StartPosition struct {
@@ -1646,6 +1662,7 @@ type FetchResponse struct {
 	Records        []*ConsumedRecord      `protobuf:"bytes,14,rep,name=records,proto3" json:"records,omitempty"`
 	Batches        []*RecordBatch         `protobuf:"bytes,15,rep,name=batches,proto3" json:"batches,omitempty"`
 	Parts          []*FetchResponse       `protobuf:"bytes,16,rep,name=parts,proto3" json:"parts,omitempty"`
+	Ends           *PartitionEnds         `protobuf:"bytes,17,opt,name=ends,proto3" json:"ends,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1757,6 +1774,65 @@ func (x *FetchResponse) GetParts() []*FetchResponse {
 	return nil
 }
 
+func (x *FetchResponse) GetEnds() *PartitionEnds {
+	if x != nil {
+		return x.Ends
+	}
+	return nil
+}
+
+type PartitionEnds struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	StableOffset  int64                  `protobuf:"varint,1,opt,name=stable_offset,json=stableOffset,proto3" json:"stable_offset,omitempty"`
+	HighWatermark int64                  `protobuf:"varint,2,opt,name=high_watermark,json=highWatermark,proto3" json:"high_watermark,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartitionEnds) Reset() {
+	*x = PartitionEnds{}
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartitionEnds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartitionEnds) ProtoMessage() {}
+
+func (x *PartitionEnds) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartitionEnds.ProtoReflect.Descriptor instead.
+func (*PartitionEnds) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *PartitionEnds) GetStableOffset() int64 {
+	if x != nil {
+		return x.StableOffset
+	}
+	return 0
+}
+
+func (x *PartitionEnds) GetHighWatermark() int64 {
+	if x != nil {
+		return x.HighWatermark
+	}
+	return 0
+}
+
 type Opened struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	TopicId        string                 `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
@@ -1779,7 +1855,7 @@ type Opened struct {
 
 func (x *Opened) Reset() {
 	*x = Opened{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[16]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1791,7 +1867,7 @@ func (x *Opened) String() string {
 func (*Opened) ProtoMessage() {}
 
 func (x *Opened) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[16]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1804,7 +1880,7 @@ func (x *Opened) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Opened.ProtoReflect.Descriptor instead.
 func (*Opened) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{16}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Opened) GetTopicId() string {
@@ -1920,7 +1996,7 @@ type ConsumedRecord struct {
 
 func (x *ConsumedRecord) Reset() {
 	*x = ConsumedRecord{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[17]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1932,7 +2008,7 @@ func (x *ConsumedRecord) String() string {
 func (*ConsumedRecord) ProtoMessage() {}
 
 func (x *ConsumedRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[17]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1945,7 +2021,7 @@ func (x *ConsumedRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumedRecord.ProtoReflect.Descriptor instead.
 func (*ConsumedRecord) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{17}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ConsumedRecord) GetOffset() int64 {
@@ -2015,7 +2091,7 @@ type ReadRequest struct {
 
 func (x *ReadRequest) Reset() {
 	*x = ReadRequest{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[18]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2027,7 +2103,7 @@ func (x *ReadRequest) String() string {
 func (*ReadRequest) ProtoMessage() {}
 
 func (x *ReadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[18]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2040,7 +2116,7 @@ func (x *ReadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadRequest.ProtoReflect.Descriptor instead.
 func (*ReadRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{18}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReadRequest) GetTopic() string {
@@ -2126,7 +2202,7 @@ type ReadResponse struct {
 
 func (x *ReadResponse) Reset() {
 	*x = ReadResponse{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[19]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2138,7 +2214,7 @@ func (x *ReadResponse) String() string {
 func (*ReadResponse) ProtoMessage() {}
 
 func (x *ReadResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[19]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2151,7 +2227,7 @@ func (x *ReadResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadResponse.ProtoReflect.Descriptor instead.
 func (*ReadResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{19}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReadResponse) GetRecords() []*ConsumedRecord {
@@ -2200,7 +2276,7 @@ type ListOffsetsRequest struct {
 
 func (x *ListOffsetsRequest) Reset() {
 	*x = ListOffsetsRequest{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[20]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2212,7 +2288,7 @@ func (x *ListOffsetsRequest) String() string {
 func (*ListOffsetsRequest) ProtoMessage() {}
 
 func (x *ListOffsetsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[20]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2225,7 +2301,7 @@ func (x *ListOffsetsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsRequest.ProtoReflect.Descriptor instead.
 func (*ListOffsetsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{20}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ListOffsetsRequest) GetQueries() []*OffsetQuery {
@@ -2269,7 +2345,7 @@ type OffsetQuery struct {
 
 func (x *OffsetQuery) Reset() {
 	*x = OffsetQuery{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[21]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2281,7 +2357,7 @@ func (x *OffsetQuery) String() string {
 func (*OffsetQuery) ProtoMessage() {}
 
 func (x *OffsetQuery) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[21]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2294,7 +2370,7 @@ func (x *OffsetQuery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OffsetQuery.ProtoReflect.Descriptor instead.
 func (*OffsetQuery) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{21}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *OffsetQuery) GetTopic() string {
@@ -2420,7 +2496,7 @@ type ListOffsetsResponse struct {
 
 func (x *ListOffsetsResponse) Reset() {
 	*x = ListOffsetsResponse{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[22]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2432,7 +2508,7 @@ func (x *ListOffsetsResponse) String() string {
 func (*ListOffsetsResponse) ProtoMessage() {}
 
 func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[22]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2445,7 +2521,7 @@ func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsResponse.ProtoReflect.Descriptor instead.
 func (*ListOffsetsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{22}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListOffsetsResponse) GetResults() []*OffsetResult {
@@ -2469,7 +2545,7 @@ type OffsetResult struct {
 
 func (x *OffsetResult) Reset() {
 	*x = OffsetResult{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2481,7 +2557,7 @@ func (x *OffsetResult) String() string {
 func (*OffsetResult) ProtoMessage() {}
 
 func (x *OffsetResult) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2494,7 +2570,7 @@ func (x *OffsetResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OffsetResult.ProtoReflect.Descriptor instead.
 func (*OffsetResult) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{23}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *OffsetResult) GetTopic() string {
@@ -2550,7 +2626,7 @@ type InitProducerRequest struct {
 
 func (x *InitProducerRequest) Reset() {
 	*x = InitProducerRequest{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[24]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2562,7 +2638,7 @@ func (x *InitProducerRequest) String() string {
 func (*InitProducerRequest) ProtoMessage() {}
 
 func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[24]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2575,7 +2651,7 @@ func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerRequest.ProtoReflect.Descriptor instead.
 func (*InitProducerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{24}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *InitProducerRequest) GetProducerId() int64 {
@@ -2610,7 +2686,7 @@ type InitProducerResponse struct {
 
 func (x *InitProducerResponse) Reset() {
 	*x = InitProducerResponse{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[25]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2698,7 @@ func (x *InitProducerResponse) String() string {
 func (*InitProducerResponse) ProtoMessage() {}
 
 func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[25]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2711,7 @@ func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerResponse.ProtoReflect.Descriptor instead.
 func (*InitProducerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{25}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *InitProducerResponse) GetProducerId() int64 {
@@ -2668,7 +2744,7 @@ type WatchTopicsRequest struct {
 
 func (x *WatchTopicsRequest) Reset() {
 	*x = WatchTopicsRequest{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[26]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2680,7 +2756,7 @@ func (x *WatchTopicsRequest) String() string {
 func (*WatchTopicsRequest) ProtoMessage() {}
 
 func (x *WatchTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[26]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2693,7 +2769,7 @@ func (x *WatchTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTopicsRequest.ProtoReflect.Descriptor instead.
 func (*WatchTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{26}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *WatchTopicsRequest) GetTopics() []string {
@@ -2718,7 +2794,7 @@ type WatchTopicsResponse struct {
 
 func (x *WatchTopicsResponse) Reset() {
 	*x = WatchTopicsResponse{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[27]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2730,7 +2806,7 @@ func (x *WatchTopicsResponse) String() string {
 func (*WatchTopicsResponse) ProtoMessage() {}
 
 func (x *WatchTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[27]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2743,7 +2819,7 @@ func (x *WatchTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTopicsResponse.ProtoReflect.Descriptor instead.
 func (*WatchTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{27}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *WatchTopicsResponse) GetClusterId() string {
@@ -2805,7 +2881,7 @@ type MetadataVersion struct {
 
 func (x *MetadataVersion) Reset() {
 	*x = MetadataVersion{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[28]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2817,7 +2893,7 @@ func (x *MetadataVersion) String() string {
 func (*MetadataVersion) ProtoMessage() {}
 
 func (x *MetadataVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[28]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2830,7 +2906,7 @@ func (x *MetadataVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataVersion.ProtoReflect.Descriptor instead.
 func (*MetadataVersion) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{28}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *MetadataVersion) GetTerm() int64 {
@@ -2859,7 +2935,7 @@ type TopicLeaders struct {
 
 func (x *TopicLeaders) Reset() {
 	*x = TopicLeaders{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[29]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2871,7 +2947,7 @@ func (x *TopicLeaders) String() string {
 func (*TopicLeaders) ProtoMessage() {}
 
 func (x *TopicLeaders) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[29]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2884,7 +2960,7 @@ func (x *TopicLeaders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicLeaders.ProtoReflect.Descriptor instead.
 func (*TopicLeaders) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{29}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *TopicLeaders) GetTopic() string {
@@ -2926,7 +3002,7 @@ type PartitionLeader struct {
 
 func (x *PartitionLeader) Reset() {
 	*x = PartitionLeader{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[30]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2938,7 +3014,7 @@ func (x *PartitionLeader) String() string {
 func (*PartitionLeader) ProtoMessage() {}
 
 func (x *PartitionLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[30]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2951,7 +3027,7 @@ func (x *PartitionLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionLeader.ProtoReflect.Descriptor instead.
 func (*PartitionLeader) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{30}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *PartitionLeader) GetPartition() int32 {
@@ -2986,7 +3062,7 @@ type BrokerAddress struct {
 
 func (x *BrokerAddress) Reset() {
 	*x = BrokerAddress{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[31]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2998,7 +3074,7 @@ func (x *BrokerAddress) String() string {
 func (*BrokerAddress) ProtoMessage() {}
 
 func (x *BrokerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[31]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3011,7 +3087,7 @@ func (x *BrokerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerAddress.ProtoReflect.Descriptor instead.
 func (*BrokerAddress) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{31}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *BrokerAddress) GetBrokerId() int32 {
@@ -3144,7 +3220,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x06demand\x18\x03 \x01(\v2\x13.taffrail.v1.DemandH\x00R\x06demand\x12/\n" +
 	"\x05close\x18\x04 \x01(\v2\x17.taffrail.v1.FetchCloseH\x00R\x05close\x12/\n" +
 	"\x05parts\x18\x10 \x03(\v2\x19.taffrail.v1.FetchRequestR\x05partsB\x06\n" +
-	"\x04kind\"\xbf\x05\n" +
+	"\x04kind\"\x91\x06\n" +
 	"\tFetchOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x120\n" +
@@ -3164,7 +3240,9 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\arouting\x18\x0e \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\x12\x1f\n" +
 	"\vclient_rack\x18\x0f \x01(\tR\n" +
 	"clientRack\x12&\n" +
-	"\fleader_epoch\x18\x10 \x01(\x05H\x01R\vleaderEpoch\x88\x01\x01B\r\n" +
+	"\fleader_epoch\x18\x10 \x01(\x05H\x01R\vleaderEpoch\x88\x01\x01\x12-\n" +
+	"\x12verifies_checksums\x18\x11 \x01(\bR\x11verifiesChecksums\x12!\n" +
+	"\finclude_ends\x18\x12 \x01(\bR\vincludeEndsB\r\n" +
 	"\v_end_offsetB\x0f\n" +
 	"\r_leader_epoch\"\xc3\x01\n" +
 	"\rStartPosition\x123\n" +
@@ -3180,7 +3258,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\n" +
 	"\b_records\"\f\n" +
 	"\n" +
-	"FetchClose\"\xdd\x03\n" +
+	"FetchClose\"\x8d\x04\n" +
 	"\rFetchResponse\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\rR\x04slot\x12%\n" +
 	"\x0ehigh_watermark\x18\x02 \x01(\x03R\rhighWatermark\x12(\n" +
@@ -3193,7 +3271,11 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x06closed\x18\b \x01(\v2\x12.google.rpc.StatusR\x06closed\x125\n" +
 	"\arecords\x18\x0e \x03(\v2\x1b.taffrail.v1.ConsumedRecordR\arecords\x122\n" +
 	"\abatches\x18\x0f \x03(\v2\x18.taffrail.v1.RecordBatchR\abatches\x120\n" +
-	"\x05parts\x18\x10 \x03(\v2\x1a.taffrail.v1.FetchResponseR\x05partsJ\x04\b\t\x10\x0e\"\x81\x04\n" +
+	"\x05parts\x18\x10 \x03(\v2\x1a.taffrail.v1.FetchResponseR\x05parts\x12.\n" +
+	"\x04ends\x18\x11 \x01(\v2\x1a.taffrail.v1.PartitionEndsR\x04endsJ\x04\b\t\x10\x0e\"[\n" +
+	"\rPartitionEnds\x12#\n" +
+	"\rstable_offset\x18\x01 \x01(\x03R\fstableOffset\x12%\n" +
+	"\x0ehigh_watermark\x18\x02 \x01(\x03R\rhighWatermark\"\x81\x04\n" +
 	"\x06Opened\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\tR\atopicId\x12\x1d\n" +
 	"\n" +
@@ -3359,7 +3441,7 @@ func file_taffrail_v1_log_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_log_service_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_taffrail_v1_log_service_proto_msgTypes = make([]protoimpl.MessageInfo, 32)
+var file_taffrail_v1_log_service_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
 var file_taffrail_v1_log_service_proto_goTypes = []any{
 	(Acks)(0),                    // 0: taffrail.v1.Acks
 	(Routing)(0),                 // 1: taffrail.v1.Routing
@@ -3383,44 +3465,45 @@ var file_taffrail_v1_log_service_proto_goTypes = []any{
 	(*Demand)(nil),               // 19: taffrail.v1.Demand
 	(*FetchClose)(nil),           // 20: taffrail.v1.FetchClose
 	(*FetchResponse)(nil),        // 21: taffrail.v1.FetchResponse
-	(*Opened)(nil),               // 22: taffrail.v1.Opened
-	(*ConsumedRecord)(nil),       // 23: taffrail.v1.ConsumedRecord
-	(*ReadRequest)(nil),          // 24: taffrail.v1.ReadRequest
-	(*ReadResponse)(nil),         // 25: taffrail.v1.ReadResponse
-	(*ListOffsetsRequest)(nil),   // 26: taffrail.v1.ListOffsetsRequest
-	(*OffsetQuery)(nil),          // 27: taffrail.v1.OffsetQuery
-	(*ListOffsetsResponse)(nil),  // 28: taffrail.v1.ListOffsetsResponse
-	(*OffsetResult)(nil),         // 29: taffrail.v1.OffsetResult
-	(*InitProducerRequest)(nil),  // 30: taffrail.v1.InitProducerRequest
-	(*InitProducerResponse)(nil), // 31: taffrail.v1.InitProducerResponse
-	(*WatchTopicsRequest)(nil),   // 32: taffrail.v1.WatchTopicsRequest
-	(*WatchTopicsResponse)(nil),  // 33: taffrail.v1.WatchTopicsResponse
-	(*MetadataVersion)(nil),      // 34: taffrail.v1.MetadataVersion
-	(*TopicLeaders)(nil),         // 35: taffrail.v1.TopicLeaders
-	(*PartitionLeader)(nil),      // 36: taffrail.v1.PartitionLeader
-	(*BrokerAddress)(nil),        // 37: taffrail.v1.BrokerAddress
-	(*Header)(nil),               // 38: taffrail.v1.Header
-	(*RecordBatch)(nil),          // 39: taffrail.v1.RecordBatch
-	(*status.Status)(nil),        // 40: google.rpc.Status
-	(Compression)(0),             // 41: taffrail.v1.Compression
+	(*PartitionEnds)(nil),        // 22: taffrail.v1.PartitionEnds
+	(*Opened)(nil),               // 23: taffrail.v1.Opened
+	(*ConsumedRecord)(nil),       // 24: taffrail.v1.ConsumedRecord
+	(*ReadRequest)(nil),          // 25: taffrail.v1.ReadRequest
+	(*ReadResponse)(nil),         // 26: taffrail.v1.ReadResponse
+	(*ListOffsetsRequest)(nil),   // 27: taffrail.v1.ListOffsetsRequest
+	(*OffsetQuery)(nil),          // 28: taffrail.v1.OffsetQuery
+	(*ListOffsetsResponse)(nil),  // 29: taffrail.v1.ListOffsetsResponse
+	(*OffsetResult)(nil),         // 30: taffrail.v1.OffsetResult
+	(*InitProducerRequest)(nil),  // 31: taffrail.v1.InitProducerRequest
+	(*InitProducerResponse)(nil), // 32: taffrail.v1.InitProducerResponse
+	(*WatchTopicsRequest)(nil),   // 33: taffrail.v1.WatchTopicsRequest
+	(*WatchTopicsResponse)(nil),  // 34: taffrail.v1.WatchTopicsResponse
+	(*MetadataVersion)(nil),      // 35: taffrail.v1.MetadataVersion
+	(*TopicLeaders)(nil),         // 36: taffrail.v1.TopicLeaders
+	(*PartitionLeader)(nil),      // 37: taffrail.v1.PartitionLeader
+	(*BrokerAddress)(nil),        // 38: taffrail.v1.BrokerAddress
+	(*Header)(nil),               // 39: taffrail.v1.Header
+	(*RecordBatch)(nil),          // 40: taffrail.v1.RecordBatch
+	(*status.Status)(nil),        // 41: google.rpc.Status
+	(Compression)(0),             // 42: taffrail.v1.Compression
 }
 var file_taffrail_v1_log_service_proto_depIdxs = []int32{
-	38, // 0: taffrail.v1.NewRecord.headers:type_name -> taffrail.v1.Header
+	39, // 0: taffrail.v1.NewRecord.headers:type_name -> taffrail.v1.Header
 	9,  // 1: taffrail.v1.ProduceRequest.open:type_name -> taffrail.v1.ProduceOpen
 	6,  // 2: taffrail.v1.ProduceRequest.records:type_name -> taffrail.v1.NewRecord
-	39, // 3: taffrail.v1.ProduceRequest.batches:type_name -> taffrail.v1.RecordBatch
+	40, // 3: taffrail.v1.ProduceRequest.batches:type_name -> taffrail.v1.RecordBatch
 	8,  // 4: taffrail.v1.ProduceRequest.parts:type_name -> taffrail.v1.ProduceRequest
 	0,  // 5: taffrail.v1.ProduceOpen.acks:type_name -> taffrail.v1.Acks
 	1,  // 6: taffrail.v1.ProduceOpen.routing:type_name -> taffrail.v1.Routing
 	11, // 7: taffrail.v1.ProduceResponse.acks:type_name -> taffrail.v1.ProduceAck
-	22, // 8: taffrail.v1.ProduceResponse.opened:type_name -> taffrail.v1.Opened
-	40, // 9: taffrail.v1.ProduceResponse.closed:type_name -> google.rpc.Status
+	23, // 8: taffrail.v1.ProduceResponse.opened:type_name -> taffrail.v1.Opened
+	41, // 9: taffrail.v1.ProduceResponse.closed:type_name -> google.rpc.Status
 	0,  // 10: taffrail.v1.AppendRequest.acks:type_name -> taffrail.v1.Acks
 	6,  // 11: taffrail.v1.AppendRequest.records:type_name -> taffrail.v1.NewRecord
 	15, // 12: taffrail.v1.AppendResponse.places:type_name -> taffrail.v1.RecordPlace
 	14, // 13: taffrail.v1.AppendResponse.partitions:type_name -> taffrail.v1.PartitionResult
-	40, // 14: taffrail.v1.PartitionResult.error:type_name -> google.rpc.Status
-	40, // 15: taffrail.v1.RecordPlace.error:type_name -> google.rpc.Status
+	41, // 14: taffrail.v1.PartitionResult.error:type_name -> google.rpc.Status
+	41, // 15: taffrail.v1.RecordPlace.error:type_name -> google.rpc.Status
 	17, // 16: taffrail.v1.FetchRequest.open:type_name -> taffrail.v1.FetchOpen
 	19, // 17: taffrail.v1.FetchRequest.demand:type_name -> taffrail.v1.Demand
 	20, // 18: taffrail.v1.FetchRequest.close:type_name -> taffrail.v1.FetchClose
@@ -3428,55 +3511,56 @@ var file_taffrail_v1_log_service_proto_depIdxs = []int32{
 	18, // 20: taffrail.v1.FetchOpen.start:type_name -> taffrail.v1.StartPosition
 	2,  // 21: taffrail.v1.FetchOpen.isolation:type_name -> taffrail.v1.Isolation
 	3,  // 22: taffrail.v1.FetchOpen.delivery:type_name -> taffrail.v1.Delivery
-	41, // 23: taffrail.v1.FetchOpen.accept_compression:type_name -> taffrail.v1.Compression
+	42, // 23: taffrail.v1.FetchOpen.accept_compression:type_name -> taffrail.v1.Compression
 	19, // 24: taffrail.v1.FetchOpen.demand:type_name -> taffrail.v1.Demand
 	1,  // 25: taffrail.v1.FetchOpen.routing:type_name -> taffrail.v1.Routing
 	7,  // 26: taffrail.v1.StartPosition.position:type_name -> taffrail.v1.Position
 	4,  // 27: taffrail.v1.StartPosition.anchor:type_name -> taffrail.v1.Anchor
 	7,  // 28: taffrail.v1.FetchResponse.next:type_name -> taffrail.v1.Position
-	22, // 29: taffrail.v1.FetchResponse.opened:type_name -> taffrail.v1.Opened
-	40, // 30: taffrail.v1.FetchResponse.closed:type_name -> google.rpc.Status
-	23, // 31: taffrail.v1.FetchResponse.records:type_name -> taffrail.v1.ConsumedRecord
-	39, // 32: taffrail.v1.FetchResponse.batches:type_name -> taffrail.v1.RecordBatch
+	23, // 29: taffrail.v1.FetchResponse.opened:type_name -> taffrail.v1.Opened
+	41, // 30: taffrail.v1.FetchResponse.closed:type_name -> google.rpc.Status
+	24, // 31: taffrail.v1.FetchResponse.records:type_name -> taffrail.v1.ConsumedRecord
+	40, // 32: taffrail.v1.FetchResponse.batches:type_name -> taffrail.v1.RecordBatch
 	21, // 33: taffrail.v1.FetchResponse.parts:type_name -> taffrail.v1.FetchResponse
-	7,  // 34: taffrail.v1.Opened.next:type_name -> taffrail.v1.Position
-	38, // 35: taffrail.v1.ConsumedRecord.headers:type_name -> taffrail.v1.Header
-	18, // 36: taffrail.v1.ReadRequest.start:type_name -> taffrail.v1.StartPosition
-	2,  // 37: taffrail.v1.ReadRequest.isolation:type_name -> taffrail.v1.Isolation
-	1,  // 38: taffrail.v1.ReadRequest.routing:type_name -> taffrail.v1.Routing
-	23, // 39: taffrail.v1.ReadResponse.records:type_name -> taffrail.v1.ConsumedRecord
-	7,  // 40: taffrail.v1.ReadResponse.next:type_name -> taffrail.v1.Position
-	27, // 41: taffrail.v1.ListOffsetsRequest.queries:type_name -> taffrail.v1.OffsetQuery
-	2,  // 42: taffrail.v1.ListOffsetsRequest.isolation:type_name -> taffrail.v1.Isolation
-	1,  // 43: taffrail.v1.ListOffsetsRequest.routing:type_name -> taffrail.v1.Routing
-	4,  // 44: taffrail.v1.OffsetQuery.anchor:type_name -> taffrail.v1.Anchor
-	29, // 45: taffrail.v1.ListOffsetsResponse.results:type_name -> taffrail.v1.OffsetResult
-	7,  // 46: taffrail.v1.OffsetResult.position:type_name -> taffrail.v1.Position
-	40, // 47: taffrail.v1.OffsetResult.error:type_name -> google.rpc.Status
-	34, // 48: taffrail.v1.WatchTopicsResponse.version:type_name -> taffrail.v1.MetadataVersion
-	35, // 49: taffrail.v1.WatchTopicsResponse.topics:type_name -> taffrail.v1.TopicLeaders
-	37, // 50: taffrail.v1.WatchTopicsResponse.brokers:type_name -> taffrail.v1.BrokerAddress
-	5,  // 51: taffrail.v1.TopicLeaders.partitioner:type_name -> taffrail.v1.Partitioner
-	36, // 52: taffrail.v1.TopicLeaders.partitions:type_name -> taffrail.v1.PartitionLeader
-	8,  // 53: taffrail.v1.LogService.Produce:input_type -> taffrail.v1.ProduceRequest
-	12, // 54: taffrail.v1.LogService.Append:input_type -> taffrail.v1.AppendRequest
-	16, // 55: taffrail.v1.LogService.Fetch:input_type -> taffrail.v1.FetchRequest
-	24, // 56: taffrail.v1.LogService.Read:input_type -> taffrail.v1.ReadRequest
-	26, // 57: taffrail.v1.LogService.ListOffsets:input_type -> taffrail.v1.ListOffsetsRequest
-	30, // 58: taffrail.v1.LogService.InitProducer:input_type -> taffrail.v1.InitProducerRequest
-	32, // 59: taffrail.v1.LogService.WatchTopics:input_type -> taffrail.v1.WatchTopicsRequest
-	10, // 60: taffrail.v1.LogService.Produce:output_type -> taffrail.v1.ProduceResponse
-	13, // 61: taffrail.v1.LogService.Append:output_type -> taffrail.v1.AppendResponse
-	21, // 62: taffrail.v1.LogService.Fetch:output_type -> taffrail.v1.FetchResponse
-	25, // 63: taffrail.v1.LogService.Read:output_type -> taffrail.v1.ReadResponse
-	28, // 64: taffrail.v1.LogService.ListOffsets:output_type -> taffrail.v1.ListOffsetsResponse
-	31, // 65: taffrail.v1.LogService.InitProducer:output_type -> taffrail.v1.InitProducerResponse
-	33, // 66: taffrail.v1.LogService.WatchTopics:output_type -> taffrail.v1.WatchTopicsResponse
-	60, // [60:67] is the sub-list for method output_type
-	53, // [53:60] is the sub-list for method input_type
-	53, // [53:53] is the sub-list for extension type_name
-	53, // [53:53] is the sub-list for extension extendee
-	0,  // [0:53] is the sub-list for field type_name
+	22, // 34: taffrail.v1.FetchResponse.ends:type_name -> taffrail.v1.PartitionEnds
+	7,  // 35: taffrail.v1.Opened.next:type_name -> taffrail.v1.Position
+	39, // 36: taffrail.v1.ConsumedRecord.headers:type_name -> taffrail.v1.Header
+	18, // 37: taffrail.v1.ReadRequest.start:type_name -> taffrail.v1.StartPosition
+	2,  // 38: taffrail.v1.ReadRequest.isolation:type_name -> taffrail.v1.Isolation
+	1,  // 39: taffrail.v1.ReadRequest.routing:type_name -> taffrail.v1.Routing
+	24, // 40: taffrail.v1.ReadResponse.records:type_name -> taffrail.v1.ConsumedRecord
+	7,  // 41: taffrail.v1.ReadResponse.next:type_name -> taffrail.v1.Position
+	28, // 42: taffrail.v1.ListOffsetsRequest.queries:type_name -> taffrail.v1.OffsetQuery
+	2,  // 43: taffrail.v1.ListOffsetsRequest.isolation:type_name -> taffrail.v1.Isolation
+	1,  // 44: taffrail.v1.ListOffsetsRequest.routing:type_name -> taffrail.v1.Routing
+	4,  // 45: taffrail.v1.OffsetQuery.anchor:type_name -> taffrail.v1.Anchor
+	30, // 46: taffrail.v1.ListOffsetsResponse.results:type_name -> taffrail.v1.OffsetResult
+	7,  // 47: taffrail.v1.OffsetResult.position:type_name -> taffrail.v1.Position
+	41, // 48: taffrail.v1.OffsetResult.error:type_name -> google.rpc.Status
+	35, // 49: taffrail.v1.WatchTopicsResponse.version:type_name -> taffrail.v1.MetadataVersion
+	36, // 50: taffrail.v1.WatchTopicsResponse.topics:type_name -> taffrail.v1.TopicLeaders
+	38, // 51: taffrail.v1.WatchTopicsResponse.brokers:type_name -> taffrail.v1.BrokerAddress
+	5,  // 52: taffrail.v1.TopicLeaders.partitioner:type_name -> taffrail.v1.Partitioner
+	37, // 53: taffrail.v1.TopicLeaders.partitions:type_name -> taffrail.v1.PartitionLeader
+	8,  // 54: taffrail.v1.LogService.Produce:input_type -> taffrail.v1.ProduceRequest
+	12, // 55: taffrail.v1.LogService.Append:input_type -> taffrail.v1.AppendRequest
+	16, // 56: taffrail.v1.LogService.Fetch:input_type -> taffrail.v1.FetchRequest
+	25, // 57: taffrail.v1.LogService.Read:input_type -> taffrail.v1.ReadRequest
+	27, // 58: taffrail.v1.LogService.ListOffsets:input_type -> taffrail.v1.ListOffsetsRequest
+	31, // 59: taffrail.v1.LogService.InitProducer:input_type -> taffrail.v1.InitProducerRequest
+	33, // 60: taffrail.v1.LogService.WatchTopics:input_type -> taffrail.v1.WatchTopicsRequest
+	10, // 61: taffrail.v1.LogService.Produce:output_type -> taffrail.v1.ProduceResponse
+	13, // 62: taffrail.v1.LogService.Append:output_type -> taffrail.v1.AppendResponse
+	21, // 63: taffrail.v1.LogService.Fetch:output_type -> taffrail.v1.FetchResponse
+	26, // 64: taffrail.v1.LogService.Read:output_type -> taffrail.v1.ReadResponse
+	29, // 65: taffrail.v1.LogService.ListOffsets:output_type -> taffrail.v1.ListOffsetsResponse
+	32, // 66: taffrail.v1.LogService.InitProducer:output_type -> taffrail.v1.InitProducerResponse
+	34, // 67: taffrail.v1.LogService.WatchTopics:output_type -> taffrail.v1.WatchTopicsResponse
+	61, // [61:68] is the sub-list for method output_type
+	54, // [54:61] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_log_service_proto_init() }
@@ -3506,25 +3590,25 @@ func file_taffrail_v1_log_service_proto_init() {
 		(*StartPosition_LastRecords)(nil),
 	}
 	file_taffrail_v1_log_service_proto_msgTypes[13].OneofWrappers = []any{}
-	file_taffrail_v1_log_service_proto_msgTypes[17].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[18].OneofWrappers = []any{}
-	file_taffrail_v1_log_service_proto_msgTypes[21].OneofWrappers = []any{
+	file_taffrail_v1_log_service_proto_msgTypes[19].OneofWrappers = []any{}
+	file_taffrail_v1_log_service_proto_msgTypes[22].OneofWrappers = []any{
 		(*OffsetQuery_Anchor)(nil),
 		(*OffsetQuery_TimestampMs)(nil),
 		(*OffsetQuery_Offset)(nil),
 		(*OffsetQuery_EndOfEpoch)(nil),
 		(*OffsetQuery_HighestTimestamp)(nil),
 	}
-	file_taffrail_v1_log_service_proto_msgTypes[23].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[24].OneofWrappers = []any{}
-	file_taffrail_v1_log_service_proto_msgTypes[30].OneofWrappers = []any{}
+	file_taffrail_v1_log_service_proto_msgTypes[25].OneofWrappers = []any{}
+	file_taffrail_v1_log_service_proto_msgTypes[31].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_log_service_proto_rawDesc), len(file_taffrail_v1_log_service_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   32,
+			NumMessages:   33,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

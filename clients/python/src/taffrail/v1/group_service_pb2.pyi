@@ -159,7 +159,7 @@ class TopicReader(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ..., start: _Optional[_Union[_log_service_pb2.StartPosition, _Mapping]] = ..., positions: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., until_end: bool = ...) -> None: ...
 
 class ConsumeOpen(_message.Message):
-    __slots__ = ("membership", "delivery", "max_response_bytes", "max_message_bytes", "accept_compression", "max_uncommitted_bytes", "max_uncommitted_records", "reader", "paced")
+    __slots__ = ("membership", "delivery", "max_response_bytes", "max_message_bytes", "accept_compression", "max_uncommitted_bytes", "max_uncommitted_records", "reader", "paced", "verifies_checksums")
     MEMBERSHIP_FIELD_NUMBER: _ClassVar[int]
     DELIVERY_FIELD_NUMBER: _ClassVar[int]
     MAX_RESPONSE_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -169,6 +169,7 @@ class ConsumeOpen(_message.Message):
     MAX_UNCOMMITTED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     READER_FIELD_NUMBER: _ClassVar[int]
     PACED_FIELD_NUMBER: _ClassVar[int]
+    VERIFIES_CHECKSUMS_FIELD_NUMBER: _ClassVar[int]
     membership: Membership
     delivery: _log_service_pb2.Delivery
     max_response_bytes: int
@@ -178,7 +179,8 @@ class ConsumeOpen(_message.Message):
     max_uncommitted_records: int
     reader: TopicReader
     paced: bool
-    def __init__(self, membership: _Optional[_Union[Membership, _Mapping]] = ..., delivery: _Optional[_Union[_log_service_pb2.Delivery, str]] = ..., max_response_bytes: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., accept_compression: _Optional[_Iterable[_Union[_records_pb2.Compression, str]]] = ..., max_uncommitted_bytes: _Optional[int] = ..., max_uncommitted_records: _Optional[int] = ..., reader: _Optional[_Union[TopicReader, _Mapping]] = ..., paced: bool = ...) -> None: ...
+    verifies_checksums: bool
+    def __init__(self, membership: _Optional[_Union[Membership, _Mapping]] = ..., delivery: _Optional[_Union[_log_service_pb2.Delivery, str]] = ..., max_response_bytes: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., accept_compression: _Optional[_Iterable[_Union[_records_pb2.Compression, str]]] = ..., max_uncommitted_bytes: _Optional[int] = ..., max_uncommitted_records: _Optional[int] = ..., reader: _Optional[_Union[TopicReader, _Mapping]] = ..., paced: bool = ..., verifies_checksums: bool = ...) -> None: ...
 
 class ConsumeResponse(_message.Message):
     __slots__ = ("next", "high_watermark", "joined", "changes", "expected_offset", "records", "batches", "committed", "sought")

@@ -237,7 +237,7 @@ class FetchRequest(_message.Message):
     def __init__(self, slot: _Optional[int] = ..., open: _Optional[_Union[FetchOpen, _Mapping]] = ..., demand: _Optional[_Union[Demand, _Mapping]] = ..., close: _Optional[_Union[FetchClose, _Mapping]] = ..., parts: _Optional[_Iterable[_Union[FetchRequest, _Mapping]]] = ...) -> None: ...
 
 class FetchOpen(_message.Message):
-    __slots__ = ("topic", "partition", "start", "isolation", "delivery", "max_response_bytes", "max_message_bytes", "min_bytes", "max_wait_ms", "accept_compression", "demand", "end_offset", "topic_id", "routing", "client_rack", "leader_epoch")
+    __slots__ = ("topic", "partition", "start", "isolation", "delivery", "max_response_bytes", "max_message_bytes", "min_bytes", "max_wait_ms", "accept_compression", "demand", "end_offset", "topic_id", "routing", "client_rack", "leader_epoch", "verifies_checksums", "include_ends")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     START_FIELD_NUMBER: _ClassVar[int]
@@ -254,6 +254,8 @@ class FetchOpen(_message.Message):
     ROUTING_FIELD_NUMBER: _ClassVar[int]
     CLIENT_RACK_FIELD_NUMBER: _ClassVar[int]
     LEADER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    VERIFIES_CHECKSUMS_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_ENDS_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     start: StartPosition
@@ -270,7 +272,9 @@ class FetchOpen(_message.Message):
     routing: Routing
     client_rack: str
     leader_epoch: int
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start: _Optional[_Union[StartPosition, _Mapping]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., delivery: _Optional[_Union[Delivery, str]] = ..., max_response_bytes: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., min_bytes: _Optional[int] = ..., max_wait_ms: _Optional[int] = ..., accept_compression: _Optional[_Iterable[_Union[_records_pb2.Compression, str]]] = ..., demand: _Optional[_Union[Demand, _Mapping]] = ..., end_offset: _Optional[int] = ..., topic_id: _Optional[str] = ..., routing: _Optional[_Union[Routing, str]] = ..., client_rack: _Optional[str] = ..., leader_epoch: _Optional[int] = ...) -> None: ...
+    verifies_checksums: bool
+    include_ends: bool
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start: _Optional[_Union[StartPosition, _Mapping]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., delivery: _Optional[_Union[Delivery, str]] = ..., max_response_bytes: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., min_bytes: _Optional[int] = ..., max_wait_ms: _Optional[int] = ..., accept_compression: _Optional[_Iterable[_Union[_records_pb2.Compression, str]]] = ..., demand: _Optional[_Union[Demand, _Mapping]] = ..., end_offset: _Optional[int] = ..., topic_id: _Optional[str] = ..., routing: _Optional[_Union[Routing, str]] = ..., client_rack: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., verifies_checksums: bool = ..., include_ends: bool = ...) -> None: ...
 
 class StartPosition(_message.Message):
     __slots__ = ("position", "timestamp_ms", "anchor", "last_records")
@@ -297,7 +301,7 @@ class FetchClose(_message.Message):
     def __init__(self) -> None: ...
 
 class FetchResponse(_message.Message):
-    __slots__ = ("slot", "high_watermark", "log_start_offset", "next", "cost_bytes", "cost_records", "opened", "closed", "records", "batches", "parts")
+    __slots__ = ("slot", "high_watermark", "log_start_offset", "next", "cost_bytes", "cost_records", "opened", "closed", "records", "batches", "parts", "ends")
     SLOT_FIELD_NUMBER: _ClassVar[int]
     HIGH_WATERMARK_FIELD_NUMBER: _ClassVar[int]
     LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
@@ -309,6 +313,7 @@ class FetchResponse(_message.Message):
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
+    ENDS_FIELD_NUMBER: _ClassVar[int]
     slot: int
     high_watermark: int
     log_start_offset: int
@@ -320,7 +325,16 @@ class FetchResponse(_message.Message):
     records: _containers.RepeatedCompositeFieldContainer[ConsumedRecord]
     batches: _containers.RepeatedCompositeFieldContainer[_records_pb2.RecordBatch]
     parts: _containers.RepeatedCompositeFieldContainer[FetchResponse]
-    def __init__(self, slot: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., cost_bytes: _Optional[int] = ..., cost_records: _Optional[int] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[FetchResponse, _Mapping]]] = ...) -> None: ...
+    ends: PartitionEnds
+    def __init__(self, slot: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., cost_bytes: _Optional[int] = ..., cost_records: _Optional[int] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[FetchResponse, _Mapping]]] = ..., ends: _Optional[_Union[PartitionEnds, _Mapping]] = ...) -> None: ...
+
+class PartitionEnds(_message.Message):
+    __slots__ = ("stable_offset", "high_watermark")
+    STABLE_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    HIGH_WATERMARK_FIELD_NUMBER: _ClassVar[int]
+    stable_offset: int
+    high_watermark: int
+    def __init__(self, stable_offset: _Optional[int] = ..., high_watermark: _Optional[int] = ...) -> None: ...
 
 class Opened(_message.Message):
     __slots__ = ("topic_id", "cluster_id", "leader_id", "leader_address", "leader_epoch", "forwarded", "partition_count", "max_batch_bytes", "max_in_flight", "idle_interval_ms", "next", "feature_level", "producer_id", "uses_append_time")
