@@ -69,7 +69,7 @@ final class GroupLog {
         Content content = new Content(GroupTable.EMPTY, 0);
         long offset = leader.logStartOffset();
         while (offset < endOffset) {
-            LogReadResult result = leader.read(offset, READ_BYTES);
+            LogReadResult result = leader.readVerified(offset, Long.MAX_VALUE, READ_BYTES);
             if (!(result instanceof LogSlice slice)) {
                 throw new IOException(
                         "%s cannot be read at offset %d: %s"

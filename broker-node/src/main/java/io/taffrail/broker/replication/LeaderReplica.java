@@ -56,6 +56,7 @@ final class LeaderReplica implements PartitionLeader {
     private final AtomicBoolean busy = new AtomicBoolean(true);
     private final AtomicInteger deletions = new AtomicInteger(); // in progress
     private volatile int partitionCount;
+    private volatile boolean hasSuccessor;
 
     /** Begins a leader epoch. */
     LeaderReplica(
@@ -69,6 +70,7 @@ final class LeaderReplica implements PartitionLeader {
         this.log = log;
         this.clock = environment.clock();
         this.partitionCount = partitionCount;
+        hasSuccessor = hasSuccessor(partition);
         epoch = new LeaderEpoch(partition.leaderEpoch());
         queues = new LogQueues(environment.appenders());
         progress =
@@ -192,6 +194,21 @@ final class LeaderReplica implements PartitionLeader {
     }
 
     @Override
+    public LogReadResult readVerified(long fromOffset, long endOffset, int maxBytes)
+            throws IOException {
+        return log.readVerified(fromOffset, committedBelow(endOffset), maxBytes);
+    }
+
+    @Override
+    public boolean yieldsToSoundReplica() {
+        return hasSuccessor && !log.damage().isEmpty();
+    }
+
+    private static boolean hasSuccessor(PartitionEntry partition) {
+        return partition.isr().size() + partition.elr().size() > 1;
+    }
+
+    @Override
     public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
         return log.readRecent(fromOffset, committedBelow(endOffset), maxBytes);
     }
@@ -276,6 +293,7 @@ final class LeaderReplica implements PartitionLeader {
     /** Applies a newer state of the same epoch, new settings, or more partitions of the topic. */
     void onMetadataChanged(PartitionEntry partition, int partitions) {
         partitionCount = partitions;
+        hasSuccessor = hasSuccessor(partition);
         progress.partitionChanged(partition);
         tellAll(); // also followers, whose subscriptions may have ended
         logStarts.review();

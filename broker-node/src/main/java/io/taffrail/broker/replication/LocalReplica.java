@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Replica on this broker: its log, and its present role as leader or follower, if it has one. The
@@ -22,6 +24,8 @@ import java.util.concurrent.CompletableFuture;
  * and a failure of the log ends the role.
  */
 final class LocalReplica implements LogListener {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
+
     private final TopicPartition partition;
     private final ReplicaFaults faults;
     private final FlushObserver flushes;
@@ -240,6 +244,12 @@ final class LocalReplica implements LogListener {
 
     @Override
     public void damageFound(PartitionLog from, DamagedRange damage) {
+        LOG.warn(
+                "{}: cannot serve offsets {} to {}: {}",
+                partition,
+                damage.fromOffset(),
+                damage.endOffset() - 1,
+                damage.where());
         report(ReplicaFault.CORRUPT);
     }
 }

@@ -124,6 +124,19 @@ public interface PartitionLeader {
     LogReadResult read(long fromOffset, long endOffset, int maxBytes) throws IOException;
 
     /**
+     * Reads as {@link #read(long, long, int)} does, but verifies every byte. Stops before damage,
+     * and reports it, which starts the repair (P19).
+     */
+    LogReadResult readVerified(long fromOffset, long endOffset, int maxBytes) throws IOException;
+
+    /**
+     * Returns whether this log has reported damage, and another replica will lead instead (P19).
+     */
+    default boolean yieldsToSoundReplica() {
+        return false;
+    }
+
+    /**
      * Reads committed entries from memory, without blocking: see {@link
      * io.taffrail.logstore.PartitionLog#readRecent}.
      */

@@ -152,6 +152,11 @@ final class FakeLeader implements PartitionLeader {
     }
 
     @Override
+    public LogReadResult readVerified(long fromOffset, long endOffset, int maxBytes) {
+        throw notHere();
+    }
+
+    @Override
     public Optional<Visibility> visibility() {
         return highWatermark().stream().mapToObj(Visibility::allBelow).findFirst();
     }

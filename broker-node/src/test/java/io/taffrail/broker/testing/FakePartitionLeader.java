@@ -57,6 +57,7 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     private boolean commitsHeld; // under this object's lock
     private volatile boolean highWatermarkKnown = true;
     private volatile boolean mayBeOldCopy;
+    private volatile boolean hasSuccessor;
     private volatile int partitionCount = 1;
     private volatile Runnable afterEachRead = () -> {};
     private volatile Runnable afterEachVisibility = () -> {};
@@ -363,6 +364,21 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
                 log.read(fromOffset, Math.min(endOffset, log.highWatermark()), maxBytes);
         afterEachRead.run();
         return found;
+    }
+
+    @Override
+    public LogReadResult readVerified(long fromOffset, long endOffset, int maxBytes)
+            throws IOException {
+        return log.readVerified(fromOffset, Math.min(endOffset, log.highWatermark()), maxBytes);
+    }
+
+    @Override
+    public boolean yieldsToSoundReplica() {
+        return hasSuccessor && !log.damage().isEmpty();
+    }
+
+    public void addSuccessor() {
+        hasSuccessor = true;
     }
 
     @Override
