@@ -3,14 +3,17 @@ package io.taffrail.broker.fetch;
 
 import io.taffrail.broker.stream.EntryHeaders;
 import io.taffrail.logstore.transaction.AbortedRanges;
+import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.EntryCheck;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 import java.util.Set;
 
 /**
- * Entries that can be sent unchanged, from the first entry on. Determined from the headers alone.
- * Aborted entries between them are left out (T11).
+ * Entries that can be sent unchanged, from the first entry on. Each is verified before its header
+ * decides anything, as far as its bytes are at hand. Aborted entries between them are left out
+ * (T11).
  *
  * @param bytes size of these entries, without the aborted ones
  * @param abortedBytes size of the aborted ones
@@ -59,7 +62,9 @@ record EntryRun(int bytes, int abortedBytes, long records, long nextOffset, Stop
                 && plan.creditBytes() > bytes
                 && plan.creditRecords() > records) {
             stop =
-                    headersOnly || isWhole(buffer, at)
+                    (headersOnly
+                                    ? hasIntactHeader(buffer, at, plan.partition())
+                                    : StoredBatch.isIntact(buffer, at, plan.partition()))
                             ? whyNot(buffer, at, aborted, plan, accepted)
                             : Stop.DAMAGED;
             if (stop != Stop.DONE) {
@@ -75,6 +80,21 @@ record EntryRun(int bytes, int abortedBytes, long records, long nextOffset, Stop
             at = headersOnly ? at + RecordBatchLayout.HEADER_BYTES : bytes + abortedBytes;
         }
         return new EntryRun(bytes, abortedBytes, records, nextOffset, stop);
+    }
+
+    private static boolean hasIntactHeader(ByteBuffer headers, int at, TopicPartition partition) {
+        int limit = at + RecordBatchLayout.HEADER_BYTES;
+        return EntryCheck.checkHeader(
+                        headers, at, limit, partition.topicId(), partition.partition())
+                == EntryCheck.VALID;
+    }
+
+    /**
+     * Returns whether the client will get every entry of this run, and so can verify what the
+     * headers said. Consume does not pass on a response without records.
+     */
+    boolean skipsNothing() {
+        return abortedBytes == 0 && records > 0;
     }
 
     /** Copies the entries of this run that are not aborted. */

@@ -23,6 +23,13 @@ final class Failures {
                 .with("offset", offset);
     }
 
+    /** Returns the error for damage that the next leader will not have. Clients retry it. */
+    static LogFailure awaitsSoundLeader(LogFailure damage) {
+        return LogFailure.of(
+                LogError.LEADER_UNKNOWN,
+                damage.message() + ". Its log is damaged, and another replica takes over: retry");
+    }
+
     /** Returns the error for a log file that could not be read. */
     static LogFailure unreadable(TopicPartition partition, long offset, IOException cause) {
         return LogFailure.of(

@@ -19,6 +19,7 @@ import java.util.Set;
  * Checked options of a slot, with defaults.
  *
  * @param decoded true to send single records instead of batches
+ * @param clientVerifies true if the client verifies the checksum of each batch
  * @param maxResponseBytes size at which a response is full. A single batch may be larger
  * @param maxMessageBytes size that no response may exceed
  * @param minBytes size that a response waits for, at most {@code maxWait}; 0: it does not wait
@@ -30,6 +31,7 @@ record FetchTerms(
         PartitionQuery query,
         StartPoint start,
         boolean decoded,
+        boolean clientVerifies,
         int maxResponseBytes,
         int maxMessageBytes,
         int minBytes,
@@ -64,6 +66,7 @@ record FetchTerms(
                         start.knownEpoch()),
                 start,
                 open.getDelivery() == Delivery.DELIVERY_RECORDS,
+                open.getVerifiesChecksums(),
                 Math.min(maxResponseBytes, limits.maxResponseBytes()),
                 orDefault(
                         "open.max_message_bytes", open.getMaxMessageBytes(), DEFAULT_MESSAGE_BYTES),

@@ -6,6 +6,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.ByteBudget;
@@ -44,6 +45,7 @@ final class LeaderFetchSlot implements FetchSlot {
     private long readBeganNanos;
     private boolean changedMeanwhile; // since that read or the search began
     private boolean progressDue;
+    private Optional<PartitionEnds> sentEnds = Optional.empty();
     private long lastSentNanos;
 
     /**
@@ -329,8 +331,12 @@ final class LeaderFetchSlot implements FetchSlot {
                         content.costBytes());
     }
 
+    private boolean isAtEnd() {
+        return nextOffset >= log.endOffset();
+    }
+
     private void sendProgressIfDue() {
-        if (progressDue) {
+        if (progressDue || (open.getIncludeEnds() && isAtEnd() && !sentEnds.equals(log.ends()))) {
             send(state());
         }
     }
@@ -350,6 +356,10 @@ final class LeaderFetchSlot implements FetchSlot {
     }
 
     private FetchResponse.Builder state(FetchResponse.Builder message) {
+        if (open.getIncludeEnds()) {
+            sentEnds = log.ends();
+            sentEnds.ifPresent(message::setEnds);
+        }
         return message.setSlot(number)
                 .setHighWatermark(log.endOffset())
                 .setLogStartOffset(log.logStartOffset())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
@@ -10,6 +11,7 @@ import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.LogSlice.SliceRevokedException;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -17,6 +19,7 @@ import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -101,6 +104,20 @@ final class LeaderLog implements ReadableLog {
         return visible.isPresent()
                 ? OptionalLong.of(visible.get().endOffset())
                 : OptionalLong.empty();
+    }
+
+    @Override
+    public Optional<PartitionEnds> ends() {
+        // In this order, the stable offset cannot be above the high watermark.
+        Optional<Visibility> stable = leader.visibility();
+        OptionalLong highWatermark = leader.highWatermark();
+        return stable.map(Visibility::endOffset)
+                .map(
+                        offset ->
+                                PartitionEnds.newBuilder()
+                                        .setStableOffset(offset)
+                                        .setHighWatermark(highWatermark.orElse(offset))
+                                        .build());
     }
 
     /** Returns what is visible now, or empty while the high watermark is not known (P13). */
@@ -213,7 +230,7 @@ final class LeaderLog implements ReadableLog {
         try {
             for (int attempt = 1; ; attempt++) {
                 try {
-                    return readOnce(plan, visible, encoding);
+                    return readIntact(plan, visible, encoding);
                 } catch (SliceRevokedException e) {
                     if (attempt == MAX_ATTEMPTS) {
                         throw e;
@@ -229,14 +246,35 @@ final class LeaderLog implements ReadableLog {
         }
     }
 
-    private ReadOutcome readOnce(ReadPlan plan, Visibility visible, Encoding encoding)
+    /** Reads again if the encoding meets damage, so that the log confirms and reports it (P19). */
+    private ReadOutcome readIntact(ReadPlan plan, Visibility visible, Encoding encoding)
             throws IOException {
         LogReadResult result = leader.read(plan.fromOffset(), visible.endOffset(), plan.maxBytes());
+        ReadOutcome outcome = encode(result, plan, visible, encoding);
+        if (outcome instanceof ReadOutcome.Failed failed
+                && failed.failure().error() == LogError.CORRUPT_LOG) {
+            result = leader.readVerified(plan.fromOffset(), visible.endOffset(), plan.maxBytes());
+            return encode(result, plan, visible, encoding);
+        }
+        return outcome;
+    }
+
+    /** Replaces CORRUPT_LOG, which is final for clients, if another replica has the records. */
+    private LogFailure forClient(LogFailure failure) {
+        return failure.error() == LogError.CORRUPT_LOG && leader.yieldsToSoundReplica()
+                ? Failures.awaitsSoundLeader(failure)
+                : ended().orElse(failure);
+    }
+
+    private ReadOutcome encode(
+            LogReadResult result, ReadPlan plan, Visibility visible, Encoding encoding)
+            throws IOException {
         if (result instanceof LogReadResult.OutOfRange) {
             return new ReadOutcome.Failed(missing(plan.fromOffset()));
         }
         if (result instanceof LogReadResult.Damaged) {
-            return new ReadOutcome.Failed(Failures.corrupt(partition(), plan.fromOffset()));
+            return new ReadOutcome.Failed(
+                    forClient(Failures.corrupt(partition(), plan.fromOffset())));
         }
         LogSlice slice = (LogSlice) result;
         if (slice.bytes() == 0) {
@@ -294,7 +332,7 @@ final class LeaderLog implements ReadableLog {
                     : new Search.None(visible.get().endOffset());
         } catch (IOException e) {
             return new Search.Failed(
-                    ended().orElseGet(() -> Failures.unreadable(partition(), logStartOffset(), e)));
+                    forClient(Failures.unreadable(partition(), logStartOffset(), e)));
         }
     }
 
@@ -306,9 +344,13 @@ final class LeaderLog implements ReadableLog {
     private Optional<TimedOffset> recordFrom(long offset, Visibility visible) throws IOException {
         long from = Math.max(offset, leader.logStartOffset());
         while (from < visible.endOffset()) {
-            LogReadResult result = leader.read(from, visible.endOffset(), 1); // one batch
+            LogReadResult result = leader.readVerified(from, visible.endOffset(), 1); // one batch
+            if (result instanceof LogReadResult.Damaged damaged) {
+                throw new DamagedFileException(
+                        Path.of(partition().directoryName()), damaged.damage().toString());
+            }
             if (!(result instanceof LogSlice slice)) {
-                throw new IOException("the log is damaged or was truncated there");
+                throw new IOException("the log was truncated there");
             }
             try (slice) {
                 if (slice.bytes() == 0) {

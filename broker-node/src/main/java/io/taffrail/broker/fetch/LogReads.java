@@ -58,7 +58,7 @@ final class LogReads {
     /**
      * Returns the encoding that leaves entries unchanged, unless the client cannot decompress them.
      *
-     * @param fromFile returns whether the stream can send them from their file
+     * @param fromFile returns whether they may be sent from their file, with unverified bodies
      */
     Encoding batches(Set<Compression> accepted, BooleanSupplier fromFile) {
         return new Encoding() {
@@ -90,7 +90,7 @@ final class LogReads {
                             .filter(
                                     found ->
                                             found.bytes() >= ZeroCopy.MIN_BYTES
-                                                    && found.abortedBytes() == 0);
+                                                    && found.skipsNothing());
             if (run.isEmpty()) {
                 return Optional.empty();
             }

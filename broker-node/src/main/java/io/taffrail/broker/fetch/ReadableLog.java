@@ -2,6 +2,7 @@
 package io.taffrail.broker.fetch;
 
 import io.taffrail.api.v1.Isolation;
+import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.LogQueues;
@@ -34,10 +35,10 @@ import java.util.concurrent.Executor;
  * deleted. So callers never derive these errors from offsets. They get them from {@link #startAt},
  * {@link #missing} and {@link #read}.
  *
- * <p><b>Checksums.</b> A log does not verify the entries that it returns. {@link StoredBatch}
- * verifies those that the broker decodes or encodes again. Entries that are sent unchanged leave
- * the broker unverified, and only the Java consumer checks them. The header of an entry that is
- * skipped is not verified either.
+ * <p><b>Checksums.</b> The {@link Encoding} verifies each entry that it sends or skips. Of entries
+ * that stay in their file it verifies only the placement, and the client the rest. The log reports
+ * the damage that a read or a look-up meets. The error is CORRUPT_LOG only if no other replica can
+ * take over.
  */
 interface ReadableLog {
     /** Returns the log of a partition that was found on this broker. */
@@ -89,6 +90,9 @@ interface ReadableLog {
         OptionalLong end = visibleEnd();
         return end.isPresent() ? end.getAsLong() : logStartOffset();
     }
+
+    /** Returns the ends for both isolations, or empty while they are not known (P13). */
+    Optional<PartitionEnds> ends();
 
     /** Returns the leader epoch of the entry that holds {@code offset}. */
     OptionalInt epochOf(long offset);

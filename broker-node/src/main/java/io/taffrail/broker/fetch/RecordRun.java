@@ -50,15 +50,13 @@ final class RecordRun {
         int at = 0;
         while (!full && at < entries.limit()) {
             if (EntryRun.isWhole(entries, at)
-                    && (aborted.contains(entries, at) || Markers.isMarker(entries, at))) {
+                    && (aborted.contains(entries, at) || Markers.isMarker(entries, at))
+                    && StoredBatch.isIntact(entries, at, plan.partition())) {
                 pass(entries, at);
                 at += RecordBatchLayout.entryBytes(entries, at);
                 continue;
             }
-            Optional<StoredBatch> batch =
-                    EntryRun.isWhole(entries, at)
-                            ? StoredBatch.open(entries, at, plan.partition())
-                            : Optional.empty();
+            Optional<StoredBatch> batch = StoredBatch.open(entries, at, plan.partition());
             if (batch.isEmpty()) {
                 fail(Failures.corrupt(plan.partition(), nextOffset));
                 return;

@@ -31,7 +31,9 @@ final class SlotReads {
         this.encoding =
                 terms.decoded()
                         ? reads.records()
-                        : reads.batches(terms.accepted(), parts.stream()::sendsFiles);
+                        : reads.batches(
+                                terms.accepted(),
+                                () -> terms.clientVerifies() && parts.stream().sendsFiles());
     }
 
     /**

@@ -28,10 +28,7 @@ public record StoredBatch(ByteBuffer entries, int at, ByteBuffer records) {
      * necessary because clients get the records without the checksum.
      */
     public static Optional<StoredBatch> open(ByteBuffer entries, int at, TopicPartition partition) {
-        EntryCheck check =
-                EntryCheck.check(
-                        entries, at, entries.limit(), partition.topicId(), partition.partition());
-        if (check != EntryCheck.VALID) {
+        if (!isIntact(entries, at, partition)) {
             return Optional.empty();
         }
         ByteBuffer compressed =
@@ -47,6 +44,13 @@ public record StoredBatch(ByteBuffer entries, int at, ByteBuffer records) {
         } catch (CorruptRecordsException e) {
             return Optional.empty();
         }
+    }
+
+    /** Returns whether a whole entry with two correct checksums begins at {@code at}. */
+    static boolean isIntact(ByteBuffer entries, int at, TopicPartition partition) {
+        return EntryCheck.check(
+                        entries, at, entries.limit(), partition.topicId(), partition.partition())
+                == EntryCheck.VALID;
     }
 
     public int entryBytes() {

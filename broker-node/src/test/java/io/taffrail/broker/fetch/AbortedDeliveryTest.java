@@ -9,6 +9,8 @@ import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.Delivery;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.Isolation;
+import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.RecordBatch;
@@ -19,6 +21,7 @@ import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.WriterIds;
+import io.taffrail.testsupport.TestImages;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -155,5 +158,28 @@ class AbortedDeliveryTest {
 
         assertThat(texts(records.stream())).isEqualTo(VISIBLE);
         assertThat(request.getStart().getPosition().getOffset()).isEqualTo(STABLE_OFFSET);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"ISOLATION_READ_COMMITTED", "ISOLATION_READ_UNCOMMITTED"})
+    void aForwardedSlotReportsBothEndsAsTheyMove(Isolation isolation, @TempDir Path other)
+            throws IOException {
+        write(Compression.NONE);
+        try (FetchFixture forwarder = new FetchFixture(other)) {
+            forwarder.partitions().put("a", 0, fixture.asSeenElsewhere(leader));
+            forwarder.cluster().apply(TestImages.topic("a", leader.partition().topicId(), 1, 3));
+            FetchReader reader =
+                    forwarder.read(
+                            openAt("a", STABLE_OFFSET)
+                                    .setIsolation(isolation)
+                                    .setIncludeEnds(true));
+            PartitionEnds ends = reader.opened().getEnds();
+            assertThat(ends.getHighWatermark()).isEqualTo(STABLE_OFFSET + 1);
+            Batches.appendEach(leader, "behind the open one");
+            while (ends.getHighWatermark() < STABLE_OFFSET + 2) {
+                ends = reader.next().getEnds();
+                assertThat(ends.getStableOffset()).isEqualTo(STABLE_OFFSET);
+            }
+        }
     }
 }

@@ -6,10 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
+import io.grpc.Status;
+import io.grpc.StatusException;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.BlockingClientCall;
+import io.taffrail.api.BatchChecksum;
 import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AppendRequest;
@@ -24,7 +27,10 @@ import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.testing.CountingFiles;
 import io.taffrail.broker.testing.Eventually;
 import io.taffrail.model.HostPort;
+import io.taffrail.testsupport.EntryDamage;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
@@ -34,6 +40,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests on a whole node which way the entries of a fetch take (P26). */
 @Timeout(120)
@@ -44,10 +52,14 @@ class ZeroCopyTest {
     private static final long ALL_BYTES = (long) RECORDS * RECORD_BYTES;
     private static final CountingFiles FILES = new CountingFiles(TOPIC + "-0");
     private static LocalNode node;
+    private static Path data;
 
     @BeforeAll
     static void start(@TempDir Path folder) throws Exception {
-        node = LocalNode.start(folder, FILES, "topic.segment.bytes=2000000");
+        node =
+                LocalNode.start(
+                        folder, FILES, "topic.segment.bytes=2000000", "scrub.interval.ms=3600000");
+        data = folder;
         node.createTopic(TOPIC, 1);
         for (int offset = 0; offset < RECORDS; offset++) {
             node.log()
@@ -80,13 +92,19 @@ class ZeroCopyTest {
 
     private static BlockingClientCall<FetchRequest, FetchResponse> fetchAll(Channel channel)
             throws Exception {
+        return fetch(channel, TOPIC, RECORDS, true);
+    }
+
+    private static BlockingClientCall<FetchRequest, FetchResponse> fetch(
+            Channel channel, String topic, long endOffset, boolean verifies) throws Exception {
         var call = LogServiceGrpc.newBlockingV2Stub(channel).fetch();
         call.write(
                 FetchRequest.newBuilder()
                         .setOpen(
                                 FetchOpen.newBuilder()
-                                        .setTopic(TOPIC)
-                                        .setEndOffset(RECORDS)
+                                        .setTopic(topic)
+                                        .setEndOffset(endOffset)
+                                        .setVerifiesChecksums(verifies)
                                         .setStart(
                                                 StartPosition.newBuilder()
                                                         .setAnchor(Anchor.ANCHOR_EARLIEST)))
@@ -177,5 +195,45 @@ class ZeroCopyTest {
         channel.shutdownNow();
 
         noSegmentStaysOpen();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void theClientOrTheBrokerNoticesDamage(EntryDamage damage) throws Exception {
+        String topic = damage.name();
+        node.createTopic(topic, 1);
+        for (int offset = 0; offset < 5; offset++) {
+            node.log()
+                    .append(
+                            AppendRequest.newBuilder()
+                                    .setTopic(topic)
+                                    .addRecords(NewRecord.newBuilder().setValue(value(offset)))
+                                    .build());
+        }
+        damage.inNode(data, topic, 1);
+        ManagedChannel channel = withLargeFrames();
+        try {
+            assertThat(finderOfDamage(fetch(channel, topic, 5, true))).isIn("client", "broker");
+            assertThat(finderOfDamage(fetch(channel, topic, 5, false))).isEqualTo("broker");
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+
+    /** Returns the side that refuses the second batch. */
+    private static String finderOfDamage(BlockingClientCall<FetchRequest, FetchResponse> call)
+            throws Exception {
+        List<RecordBatch> batches = new ArrayList<>();
+        try {
+            // hasNext() would throw before the last response is read.
+            for (FetchResponse next = call.read(); next != null; next = call.read()) {
+                batches.addAll(next.getBatchesList());
+            }
+            return BatchChecksum.isWrong(batches.get(1)) ? "client" : "neither";
+        } catch (StatusException e) {
+            assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.DATA_LOSS);
+            assertThat(batches).hasSize(1);
+            return "broker";
+        }
     }
 }
