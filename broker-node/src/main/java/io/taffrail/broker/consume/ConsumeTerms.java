@@ -15,6 +15,7 @@ import java.util.List;
  * Checked options of a Consume stream, with defaults.
  *
  * @param decoded whether the client gets single records instead of batches
+ * @param clientVerifies whether the client verifies the checksum of each batch
  * @param maxUncommittedBytes bytes that may be delivered and not committed; {@link #NO_LIMIT} for a
  *     reader without a group that set none
  * @param maxUncommittedRecords the same for records
@@ -22,6 +23,7 @@ import java.util.List;
  */
 record ConsumeTerms(
         boolean decoded,
+        boolean clientVerifies,
         int maxResponseBytes,
         int maxMessageBytes,
         List<Compression> accepted,
@@ -54,6 +56,7 @@ record ConsumeTerms(
                 notNegative("open.max_uncommitted_records", open.getMaxUncommittedRecords());
         return new ConsumeTerms(
                 open.getDelivery() != Delivery.DELIVERY_BATCHES,
+                open.getVerifiesChecksums(),
                 orDefault(
                         "open.max_response_bytes",
                         open.getMaxResponseBytes(),
@@ -92,6 +95,7 @@ record ConsumeTerms(
                         StartPosition.newBuilder()
                                 .setPosition(GroupPositionTranslator.toProto(from.position())))
                 .setDelivery(decoded ? Delivery.DELIVERY_RECORDS : Delivery.DELIVERY_BATCHES)
+                .setVerifiesChecksums(clientVerifies)
                 .setMaxResponseBytes(maxResponseBytes)
                 .setMaxMessageBytes(maxMessageBytes)
                 .addAllAcceptCompression(accepted);

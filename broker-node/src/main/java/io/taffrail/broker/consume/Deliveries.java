@@ -39,6 +39,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class Deliveries implements FetchSlots.Receiver {
     private static final Duration READ_AGAIN = Duration.ofSeconds(1);
+    private static final int MAX_DAMAGED_READS = 30;
 
     /** Membership for which the records are read. */
     interface Gate {
@@ -65,6 +66,7 @@ final class Deliveries implements FetchSlots.Receiver {
         int slot;
         long creditRecords; // of the slot, if the stream is paced
         boolean paused;
+        int damagedReads;
 
         Reading(GrantedPosition next, OptionalLong end) {
             this.next = next;
@@ -401,6 +403,12 @@ final class Deliveries implements FetchSlots.Receiver {
         } else if (isPassing(last.getClosed(), failure)) {
             Duration delay = failure.flatMap(LogFailure::retryDelay).orElse(READ_AGAIN);
             after(delay, () -> reopen(reading));
+        } else if (last.getClosed().getCode() == Code.DATA_LOSS.value()
+                && !window.isEmpty()
+                && ++reading.damagedReads < MAX_DAMAGED_READS) {
+            // An error makes a client drop its buffer, which has the intact records before the
+            // damage.
+            after(READ_AGAIN, () -> reopen(reading));
         } else {
             gate.end(last.getClosed());
         }
