@@ -228,8 +228,8 @@ final class ConfigTable {
     static final ConfigKey<Duration> SCRUB_INTERVAL =
             interval(
                     "scrub.interval.ms",
-                    10_000,
-                    "Time between verifications of 4 MiB of stored data. The logs take turns.");
+                    1_000,
+                    "Time between verifications of 4 MiB of stored data. It is longer while the disk is busy.");
 
     static final ConfigKey<Integer> MAX_CONNECTIONS =
             new ConfigKey<>(

@@ -13,7 +13,7 @@ import java.time.Duration;
  * @param retentionInterval time between checks of the age and size of logs
  * @param compactionInterval time between compactions of logs with cleanup.policy=compact
  * @param checkpointInterval time between writes of recovery points
- * @param scrubInterval time between verifications, each of a few MiB of one log
+ * @param scrubInterval time between verifications, each of a few MiB
  * @param replaceLostDisks on controllers: whether a broker that returns with an empty disk instead
  *     of its old one is filled again without an operator's decision (P2)
  */

@@ -118,6 +118,7 @@ public final class Broker implements AutoCloseable {
      */
     @SuppressWarnings("FutureReturnValueIgnored") // it runs until the threads are stopped
     public void join(Consumer<Boolean> onReady) {
+        held.scrubber().start();
         setting.threads()
                 .upkeep()
                 .scheduleWithFixedDelay(membership.disk()::look, 0, 1, TimeUnit.SECONDS);
@@ -183,6 +184,7 @@ public final class Broker implements AutoCloseable {
     /** Closes all logs, and writes the mark of a clean stop if that succeeded (P3). Never fails. */
     public CompletableFuture<Void> closeLogs() {
         held.upkeep().close();
+        held.scrubber().close();
         held.fetchers().close();
         return membership
                 .stopFollowing()
@@ -224,6 +226,7 @@ public final class Broker implements AutoCloseable {
     public void close() {
         membership.readiness().onStopping();
         held.upkeep().close();
+        held.scrubber().close();
         membership.close();
         held.fetchers().close();
         services.close();

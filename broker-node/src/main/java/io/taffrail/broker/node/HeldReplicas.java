@@ -11,6 +11,8 @@ import io.taffrail.broker.replication.ReplicaEnvironment;
 import io.taffrail.broker.replication.ReplicaLogs;
 import io.taffrail.broker.replication.ReplicaUpkeep;
 import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.replication.ScrubRound;
+import io.taffrail.broker.replication.Scrubber;
 import io.taffrail.broker.replication.stream.CatchUpThrottle;
 import io.taffrail.broker.replication.stream.FetcherEnvironment;
 import io.taffrail.broker.replication.stream.FetcherLimits;
@@ -40,7 +42,8 @@ import java.util.function.LongSupplier;
  * @param throttle limits the rate of replicas that catch up
  * @param fetchers fetch entries from leaders
  * @param finder finds the partitions that this broker leads, for services
- * @param upkeep runs retention, compaction and verification, and expires requests
+ * @param upkeep runs retention and compaction, and expires requests
+ * @param scrubber verifies the logs in the background
  * @param retentionClock clock for everything that expires after days
  */
 record HeldReplicas(
@@ -53,6 +56,7 @@ record HeldReplicas(
         Replicas replicas,
         PartitionFinder finder,
         ReplicaUpkeep upkeep,
+        Scrubber scrubber,
         RetentionClock retentionClock) {
     /** The journal takes at most one of so many parts of the disk. */
     private static final int DISK_PARTS = 16;
@@ -132,6 +136,16 @@ record HeldReplicas(
                 new PartitionFinder(
                         setting.brokerId(), links.cluster(), replicas, config.limits().memory()),
                 upkeep(setting, replicas, retentionClock),
+                new Scrubber(
+                        new ScrubRound(
+                                replicas::openLogs,
+                                setting.environment().files(),
+                                setting.directory().path()),
+                        replicas::hasStarted,
+                        config.storage().scrubInterval(),
+                        setting.clock(),
+                        setting.threads().timer(),
+                        setting.threads().blocking()),
                 retentionClock);
     }
 
@@ -166,8 +180,7 @@ record HeldReplicas(
                 new ReplicaUpkeep.Intervals(
                         storage.retentionInterval(),
                         storage.compactionInterval(),
-                        storage.checkpointInterval(),
-                        storage.scrubInterval()),
+                        storage.checkpointInterval()),
                 setting.threads().timer(),
                 setting.threads().notes(),
                 setting.threads().upkeep());

@@ -11,7 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param timer short tasks at a given time; they never block
  * @param session one thread, only for the session with the controller
  * @param metadata one thread that applies the metadata
- * @param upkeep retention, compaction, scrubbing
+ * @param upkeep retention, compaction
  * @param notes stores the high watermarks every second, however long the upkeep takes
  * @param groups one thread, only for the coordinators of consumer groups
  * @param flushers rounds of fsync, which wait for the disk, for many logs at a time

@@ -6,14 +6,11 @@ import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.RecoveryReport;
+import io.taffrail.logstore.segment.DamagedEntryException;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -23,10 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Regular maintenance of the logs: retention, compaction, checkpoints, scrubbing, and timeouts of
- * waiting requests. Quick tasks run on the timer's thread, and all others on the worker's. High
- * watermarks are stored on a third thread, so that this happens every second even during a long
- * compaction.
+ * Regular maintenance of the logs: retention, compaction, checkpoints, and timeouts of waiting
+ * requests. Quick tasks run on the timer's thread, and all others on the worker's. High watermarks
+ * are stored on a third thread, so that this happens every second even during a long compaction.
  */
 public final class ReplicaUpkeep implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaUpkeep.class);
@@ -40,7 +36,6 @@ public final class ReplicaUpkeep implements AutoCloseable {
     private static final Duration HIGH_WATERMARK_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration IDLE_SLICE = Duration.ofMinutes(1);
-    private static final int SCRUB_BYTES = 4 << 20;
     private static final int COMPACTION_MAP_BYTES = 64 << 20;
 
     /**
@@ -49,10 +44,8 @@ public final class ReplicaUpkeep implements AutoCloseable {
      * @param retention deletes by age and size, and rolls segments by age
      * @param compaction compacts each log with cleanup.policy=compact
      * @param checkpoint writes recovery points
-     * @param scrub verifies a few MiB of the next log
      */
-    public record Intervals(
-            Duration retention, Duration compaction, Duration checkpoint, Duration scrub) {}
+    public record Intervals(Duration retention, Duration compaction, Duration checkpoint) {}
 
     /** Task for one log. */
     private interface Pass {
@@ -67,10 +60,6 @@ public final class ReplicaUpkeep implements AutoCloseable {
     // Replicas that a thread works on. While it hangs, the thread that replaces it skips them.
     private final Set<LocalReplica> inNotes = ConcurrentHashMap.newKeySet();
     private final Set<LocalReplica> inWork = ConcurrentHashMap.newKeySet();
-
-    // Used by one scrub at a time.
-    private final Map<PartitionLog, Long> scrubbedTo = new WeakHashMap<>();
-    private Iterator<LocalReplica> toScrub = Collections.emptyIterator();
 
     /**
      * Starts the tasks.
@@ -105,8 +94,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
                         every(
                                 intervals.checkpoint(),
                                 worker,
-                                detached(worker, inWork, (replica, log) -> log.checkpoint())),
-                        every(intervals.scrub(), worker, this::scrubNext));
+                                detached(worker, inWork, (replica, log) -> log.checkpoint())));
     }
 
     private static ScheduledFuture<?> every(
@@ -211,10 +199,15 @@ public final class ReplicaUpkeep implements AutoCloseable {
     private void compact(LocalReplica replica, PartitionLog log) throws IOException {
         if (log.config().compact()) {
             long nowMs = retentionClock.nowMs(log.config().deleteRetention());
-            LogCompactor.Result result =
-                    new LogCompactor(log, COMPACTION_MAP_BYTES)
-                            .run(nowMs, () -> tombstoneEnd(replica, log));
-            LOG.debug("compacted {}: {}", replica.partition(), result);
+            try {
+                LogCompactor.Result result =
+                        new LogCompactor(log, COMPACTION_MAP_BYTES)
+                                .run(nowMs, () -> tombstoneEnd(replica, log));
+                LOG.debug("compacted {}: {}", replica.partition(), result);
+            } catch (DamagedEntryException e) {
+                log.scrub(e.expectedOffset(), 0); // confirms and reports the damage
+                throw e;
+            }
         }
     }
 
@@ -231,29 +224,6 @@ public final class ReplicaUpkeep implements AutoCloseable {
                 .map(LeaderReplica::compactedEverywhere)
                 .or(() -> replica.follower().map(FollowerReplica::tombstoneHorizon))
                 .orElse(log.tombstoneHorizon());
-    }
-
-    private void scrubNext() {
-        if (!toScrub.hasNext()) {
-            toScrub = replicas.all().iterator();
-        }
-        if (!toScrub.hasNext()) {
-            return;
-        }
-        toScrub.next()
-                .log()
-                .ifPresent(
-                        log -> {
-                            try {
-                                long from =
-                                        Math.max(
-                                                log.logStartOffset(),
-                                                scrubbedTo.getOrDefault(log, 0L));
-                                scrubbedTo.put(log, log.scrub(from, SCRUB_BYTES));
-                            } catch (IOException e) {
-                                LOG.debug("{}: scrubbing the log failed", log.partition(), e);
-                            }
-                        });
     }
 
     @Override

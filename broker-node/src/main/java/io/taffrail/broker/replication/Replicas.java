@@ -57,7 +57,7 @@ public final class Replicas {
     private final DiskSteps steps;
     private final Set<LocalReplica> unsettled = new LinkedHashSet<>(); // their role is still due
     private boolean lacksDescriptors;
-    private boolean started; // the first image is applied
+    private volatile boolean started; // the first image is applied
 
     public Replicas(ReplicaEnvironment environment, ReplicaLogs logs, TopicDefaults defaults) {
         this.environment = environment;
@@ -432,7 +432,12 @@ public final class Replicas {
         LogClosing.abandon(openLogs());
     }
 
-    private List<PartitionLog> openLogs() {
+    /** Returns whether the logs of the first image have been opened. */
+    public boolean hasStarted() {
+        return started;
+    }
+
+    public List<PartitionLog> openLogs() {
         return all().stream().flatMap(replica -> replica.log().stream()).toList();
     }
 

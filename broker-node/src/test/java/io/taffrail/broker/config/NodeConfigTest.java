@@ -165,7 +165,7 @@ final class NodeConfigTest {
                                         Duration.ofSeconds(30),
                                         Duration.ofSeconds(15),
                                         Duration.ofSeconds(30),
-                                        Duration.ofSeconds(10),
+                                        Duration.ofSeconds(1),
                                         false),
                                 new ReplicationConfig(
                                         Duration.ofSeconds(5),

@@ -218,7 +218,7 @@ class ReplicasTest {
                 new ReplicaUpkeep(
                         replicas,
                         new RetentionClock(clock),
-                        new ReplicaUpkeep.Intervals(Duration.ofMillis(1), never, never, never),
+                        new ReplicaUpkeep.Intervals(Duration.ofMillis(1), never, never),
                         worker,
                         worker,
                         worker);
@@ -247,7 +247,7 @@ class ReplicasTest {
                 new ReplicaUpkeep(
                         replicas,
                         new RetentionClock(Clock.SYSTEM),
-                        new ReplicaUpkeep.Intervals(never, never, never, never),
+                        new ReplicaUpkeep.Intervals(never, never, never),
                         worker,
                         notes,
                         worker);

@@ -109,7 +109,7 @@ class SlowDiskTest {
                 new ReplicaUpkeep(
                         replicas,
                         new RetentionClock(clock),
-                        new ReplicaUpkeep.Intervals(never, never, never, never),
+                        new ReplicaUpkeep.Intervals(never, never, never),
                         process.executor("timer"),
                         process.executor("notes"),
                         process.executor("upkeep"));
