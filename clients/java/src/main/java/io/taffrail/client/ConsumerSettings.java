@@ -13,7 +13,8 @@ import java.util.Objects;
  *     1, default 1000
  * @param outOfRange reaction to a position that is not in the log, or no longer; default {@link
  *     OutOfRangePolicy#FAIL}
- * @param checkCrcs whether to verify the checksums that producers added; default true
+ * @param checkCrcs whether the consumer verifies checksums, which otherwise the broker does;
+ *     default true
  * @param outOfRangeChosen whether the application has set {@code outOfRange}. If not, {@link
  *     GroupConsumerSettings#withReading} keeps the policy of the group. {@link #equals} ignores it.
  */

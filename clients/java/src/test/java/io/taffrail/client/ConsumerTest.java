@@ -10,6 +10,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordHeader;
 import io.taffrail.testsupport.fake.FakeCluster;
 import io.taffrail.testsupport.fake.FakePartition;
@@ -424,6 +425,19 @@ class ConsumerTest {
         store(P0, 0, 10, 10);
         ByteBuffer entry = cluster.partition("t", 0).entry(0);
         entry.put(entry.limit() - 1, (byte) ~entry.get(entry.limit() - 1));
+        Consumer consumer = client.newConsumer();
+        consumer.assign(P0, StartFrom.earliest());
+
+        assertThat(failureOf(consumer).reason()).contains(LogError.CORRUPT_LOG);
+    }
+
+    @Test
+    void doesNotSkipABatchThatDamageMadeAMarker() {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 20, 10);
+        cluster.partition("t", 0)
+                .entry(0)
+                .put(RecordBatchLayout.FLAGS_POSITION, (byte) RecordBatchLayout.FLAG_CONTROL);
         Consumer consumer = client.newConsumer();
         consumer.assign(P0, StartFrom.earliest());
 

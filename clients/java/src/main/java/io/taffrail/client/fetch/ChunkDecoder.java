@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.fetch;
 
-import io.taffrail.api.RecordBatchTranslator;
+import io.taffrail.api.BatchChecksum;
 import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
@@ -12,7 +12,6 @@ import io.taffrail.model.batch.CodecUnavailableException;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.CorruptRecordsException;
 import io.taffrail.model.batch.MalformedRecordsException;
-import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.nio.ByteBuffer;
@@ -97,10 +96,10 @@ final class ChunkDecoder {
     private boolean beginBatch() throws CorruptRecordsException {
         while (nextBatch < chunk.batches().size()) {
             RecordBatch candidate = chunk.batches().get(nextBatch++);
+            verify(candidate); // first, because the checksum covers the reasons to skip it
             if (isControl(candidate) || lastOffset(candidate) < nextOffset) {
                 continue;
             }
-            verify(candidate);
             Compression compression =
                     Compression.byId(candidate.getCompressionValue())
                             .orElseThrow(() -> unsupported(candidate));
@@ -126,29 +125,14 @@ final class ChunkDecoder {
         if ((candidate.getFlags() & RecordBatchLayout.FLAG_EXTENDED_HEADER) != 0) {
             throw unsupported(candidate);
         }
-        if (!checksCrcs || !candidate.hasCrc32C()) {
-            return;
-        }
-        int computed = computeCrc(candidate);
-        if (computed != candidate.getCrc32C()) {
-            throw corrupt(
-                    String.format(
-                            "the batch at offset %d has the checksum %08x, but its bytes give %08x",
-                            candidate.getBaseOffset(), candidate.getCrc32C(), computed),
-                    null);
-        }
-    }
-
-    /**
-     * Computes the checksum over the batch in its stored layout, which is what the producer's
-     * checksum covers.
-     */
-    private int computeCrc(RecordBatch candidate) {
         try {
-            ProducedBatch asStored = RecordBatchTranslator.toModel(candidate);
-            ByteBuffer header = ByteBuffer.allocate(RecordBatchLayout.HEADER_BYTES);
-            asStored.writeHeader(header);
-            return RecordBatchLayout.crc32c(header, 0);
+            if (checksCrcs && BatchChecksum.isWrong(candidate)) {
+                throw corrupt(
+                        "the batch at offset "
+                                + candidate.getBaseOffset()
+                                + " has a wrong checksum",
+                        null);
+            }
         } catch (RefusedException e) {
             throw unsupported(candidate);
         }

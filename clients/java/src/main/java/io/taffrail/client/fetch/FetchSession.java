@@ -278,6 +278,7 @@ final class FetchSession implements FetchStream.Listener {
                         .setPartition(reader.partition().partition())
                         .setStart(reader.startPosition())
                         .setMaxMessageBytes(MAX_MESSAGE_BYTES)
+                        .setVerifiesChecksums(settings.checkCrcs() && !reader.isAtFailedCheck())
                         .setDemand(Demand.newBuilder().setBytes(window));
         Optional<String> topicId = reader.topicId().map(TopicId::toString).or(route::topicId);
         topicId.ifPresent(open::setTopicId);
@@ -335,6 +336,8 @@ final class FetchSession implements FetchStream.Listener {
         }
         if (failure.code() == io.grpc.Status.Code.OK) {
             reader.onEndReached();
+        } else if (failure.is(LogError.CORRUPT_LOG) && reader.hasFetched()) {
+            reader.onDamageAhead();
         } else {
             reader.leaveSlot();
             connection.metadata().learn(reader.partition(), failure);
@@ -494,9 +497,20 @@ final class FetchSession implements FetchStream.Listener {
             }
             reader.returned(loan.decoder(), records);
             if (damage != null) {
-                reader.leaveSlot();
-                fail(reader, damage);
+                onUndecodable(reader, damage);
             }
+            open(reader); // if damage has ended its slot
+        }
+    }
+
+    /** Fetches a damaged batch once more, so that the broker verifies it and has it repaired. */
+    private void onUndecodable(PartitionReader reader, TaffrailException why) {
+        reader.leaveSlot();
+        if (why.reason().equals(Optional.of(LogError.CORRUPT_LOG)) && !reader.isAtFailedCheck()) {
+            LOG.warn("{}; fetching it again", why.getMessage());
+            reader.onFailedCheck();
+        } else {
+            fail(reader, why);
         }
     }
 

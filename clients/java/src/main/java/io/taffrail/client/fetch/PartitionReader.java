@@ -61,6 +61,7 @@ final class PartitionReader {
     private TaffrailException lastAttempt; // null after a success
     private long movedNanos;
     private boolean moved;
+    private long damagedOffset = -1; // position at which a check failed last
     private int turn; // incremented when fetched records become invalid
 
     /**
@@ -160,7 +161,12 @@ final class PartitionReader {
 
     /** Returns whether a slot must be opened. */
     boolean needsSlot() {
-        return slot == null && !opening && !endReached && failure == null && !isFinished();
+        return slot == null
+                && !opening
+                && !hasFetched()
+                && !endReached
+                && failure == null
+                && !isFinished();
     }
 
     void setOpening(boolean value) {
@@ -293,7 +299,26 @@ final class PartitionReader {
     }
 
     boolean hasRecords() {
-        return !paused && failure == null && (decoder != null || !chunks.isEmpty());
+        return !paused && failure == null && hasFetched();
+    }
+
+    /** Returns whether fetched records wait for the application. */
+    boolean hasFetched() {
+        return decoder != null || !chunks.isEmpty();
+    }
+
+    /** Called when the slot ended at damage. The next one is opened after the fetched records. */
+    void onDamageAhead() {
+        slot = null;
+    }
+
+    /** Called when the batch at the position has failed its check. */
+    void onFailedCheck() {
+        damagedOffset = position.offset().orElseThrow();
+    }
+
+    boolean isAtFailedCheck() {
+        return position.offset().equals(OptionalLong.of(damagedOffset));
     }
 
     /** Returns the decoder of the next chunk. Call it only if {@link #hasRecords}. */
