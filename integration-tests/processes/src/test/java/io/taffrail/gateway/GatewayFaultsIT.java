@@ -11,6 +11,7 @@ import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.Taffrail;
+import io.taffrail.testsupport.EntryDamage;
 import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -91,6 +93,29 @@ class GatewayFaultsIT {
                 () -> committed(client) >= goal);
     }
 
+    /** Changes a bit at the leader, in a batch that is large enough to be sent from its file. */
+    private static void assertThatDamageIsRepaired(
+            ClusterProcesses cluster, TaffrailClient client, KafkaClients clients, Admin admin)
+            throws Exception {
+        String value = "pay 100 EUR".repeat(10_000);
+        admin.createTopics(List.of(new NewTopic("pay", 1, (short) 3))).all().get();
+        try (var producer = clients.producer();
+                var reader = clients.reader("pay")) {
+            producer.send(new ProducerRecord<>("pay", value)).get();
+            int leader =
+                    client.admin()
+                            .describeTopic("pay")
+                            .get()
+                            .partitions()
+                            .get(0)
+                            .leaderId()
+                            .orElseThrow();
+            EntryDamage.VALUE.inNode(cluster.node(leader).data(), "pay", 0);
+            assertThat(KafkaClients.read(reader, 1).get(0).value()).isEqualTo(value);
+        }
+        admin.deleteTopics(List.of("pay")).all().get();
+    }
+
     @Test
     void nothingIsLostRepeatedOrReordered() throws Exception {
         KafkaJars kafka = KafkaJars.fetch(folder.resolve("jars"), "kafka-tools");
@@ -103,6 +128,7 @@ class GatewayFaultsIT {
             for (int id = 0; id < 2; id++) {
                 gateways.put(id, GatewayProcess.startAt(addresses.get(id), taffrail, options));
             }
+            assertThatDamageIsRepaired(cluster, client, clients, admin);
             admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3))).all().get();
             Path retrying =
                     Files.write(

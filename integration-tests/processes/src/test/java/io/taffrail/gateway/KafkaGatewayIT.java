@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.taffrail.client.ConsumerSettings;
 import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
@@ -17,6 +20,7 @@ import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
+import io.taffrail.node.StubTransactions;
 import io.taffrail.node.Taffrail;
 import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
@@ -249,7 +253,8 @@ class KafkaGatewayIT {
         kafka.createTopic("g-gaps", 1, Map.of());
         TopicPartition partition = new TopicPartition("g-gaps", 0);
         try (var writer = own.newTransactionalProducer("g-gaps", TransactionSettings.defaults());
-                KafkaConsumer<String, String> reader = kafka.reader("g-gaps");
+                KafkaConsumer<String, String> reader =
+                        kafka.reader("g-gaps", "isolation.level", "read_committed");
                 Admin admin = kafka.admin()) {
             writer.send(io.taffrail.client.ProducerRecord.of("g-gaps", "kept"));
             writer.commit();
@@ -275,6 +280,40 @@ class KafkaGatewayIT {
                                                 .offset();
                     });
             assertThat(read).containsExactly("kept");
+        }
+    }
+
+    @Test
+    void theIsolationLevelDecidesAboutRecordsAndEnds(NodeProcess node) throws Exception {
+        kafka.createTopic("g-open", 1, Map.of());
+        TopicPartition partition = new TopicPartition("g-open", 0);
+        ManagedChannel channel =
+                Grpc.newChannelBuilder(node.api().toString(), InsecureChannelCredentials.create())
+                        .build();
+        try (var all = kafka.reader("g-open", "isolation.level", "read_uncommitted");
+                var committed = kafka.reader("g-open", "isolation.level", "read_committed")) {
+            StubTransactions stubs = new StubTransactions(channel, "g-open");
+            stubs.append("before");
+            var writer = stubs.begin("open");
+            stubs.append("behind");
+
+            assertThat(KafkaClients.read(committed, 1))
+                    .extracting(ConsumerRecord::value)
+                    .containsExactly("before");
+            assertThat(committed.currentLag(partition)).hasValue(0);
+            assertThat(committed.endOffsets(List.of(partition))).containsEntry(partition, 1L);
+            assertThat(all.endOffsets(List.of(partition))).containsEntry(partition, 3L);
+            assertThat(KafkaClients.read(all, 3))
+                    .extracting(ConsumerRecord::value)
+                    .containsExactly("before", "open", "behind");
+            assertThat(all.currentLag(partition)).hasValue(0);
+
+            stubs.abort(writer);
+            assertThat(KafkaClients.read(committed, 1))
+                    .extracting(ConsumerRecord::value)
+                    .containsExactly("behind");
+        } finally {
+            channel.shutdownNow();
         }
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.cluster;
 
+import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.model.LogFailure;
 import java.nio.ByteBuffer;
@@ -19,6 +21,7 @@ public final class ReadSlot {
 
     final Partition partition;
     final int number;
+    final Isolation isolation;
     final Deque<Chunk> chunks = new ArrayDeque<>(2);
 
     /** Offset that the client is expected to ask for next. */
@@ -32,14 +35,17 @@ public final class ReadSlot {
 
     long bufferedBytes;
     long bufferedCostBytes;
-    long highWatermark = -1;
+    private long visibleEnd = -1;
+    private long stableOffset = -1;
+    private long highWatermark = -1;
     long logStartOffset = -1;
     boolean wanted;
     boolean recentlyWanted;
     Opened opened; // null until the broker has answered
     LogFailure failure; // null while the slot is open
 
-    ReadSlot(Partition partition, int number, long offset) {
+    ReadSlot(Partition partition, int number, long offset, Isolation isolation) {
+        this.isolation = isolation;
         this.partition = partition;
         this.number = number;
         this.offset = offset;
@@ -65,14 +71,28 @@ public final class ReadSlot {
      * is at the end of the log.
      */
     public boolean isSettled() {
-        return !chunks.isEmpty() || failure != null || (opened != null && offset >= highWatermark);
+        return !chunks.isEmpty() || failure != null || (opened != null && offset >= visibleEnd);
     }
 
     public OptionalInt leaderEpoch() {
         return opened == null ? OptionalInt.empty() : OptionalInt.of(opened.getLeaderEpoch());
     }
 
-    /** Returns the end of what can be read, or -1 if that is not known yet. */
+    /**
+     * Takes the ends from a response. A leader of an earlier version names only the visible one.
+     */
+    void noteEnds(FetchResponse response) {
+        visibleEnd = response.getHighWatermark();
+        stableOffset = response.hasEnds() ? response.getEnds().getStableOffset() : visibleEnd;
+        highWatermark = response.hasEnds() ? response.getEnds().getHighWatermark() : visibleEnd;
+    }
+
+    /** Returns the end for {@code read_committed}, or -1 if that is not known yet. */
+    public long stableOffset() {
+        return stableOffset;
+    }
+
+    /** Returns the end for {@code read_uncommitted}, or -1 if that is not known yet. */
     public long highWatermark() {
         return highWatermark;
     }

@@ -4,6 +4,7 @@ package io.taffrail.kafka.cluster;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.taffrail.api.BatchChecksum;
 import io.taffrail.api.FetchMethod;
 import io.taffrail.api.v1.Compression;
 import io.taffrail.api.v1.Demand;
@@ -11,7 +12,9 @@ import io.taffrail.api.v1.FetchClose;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.Position;
+import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.model.LogError;
@@ -63,7 +66,8 @@ public final class Reads implements AutoCloseable {
      *
      * @param leaderEpoch newest epoch that the client knows, or a negative number
      */
-    public record Wish(Partition partition, long offset, int leaderEpoch, int maxBytes) {}
+    public record Wish(
+            Partition partition, long offset, int leaderEpoch, int maxBytes, Isolation isolation) {}
 
     private final Caller caller;
     private final Memory memory;
@@ -74,6 +78,8 @@ public final class Reads implements AutoCloseable {
     private Runnable onChange = () -> {};
     private Link link; // null until it is needed
     private int lastNumber;
+    private boolean
+            metDamage; // from then on the broker verifies too, and so has the damage repaired
     private long bufferedBytes;
 
     public Reads(Caller caller, Memory memory, Converter converter) {
@@ -111,6 +117,7 @@ public final class Reads implements AutoCloseable {
         ReadSlot slot = byPartition.get(wish.partition);
         if (slot != null
                 && (slot.offset != wish.offset
+                        || slot.isolation != wish.isolation
                         || slot.leaderEpoch().orElse(wish.leaderEpoch) < wish.leaderEpoch)) {
             drop(slot);
             slot = null;
@@ -132,7 +139,7 @@ public final class Reads implements AutoCloseable {
 
     private ReadSlot open(Wish wish, long creditBytes, boolean acceptsZstd) {
         lastNumber = lastNumber % Integer.MAX_VALUE + 1;
-        ReadSlot slot = new ReadSlot(wish.partition, lastNumber, wish.offset);
+        ReadSlot slot = new ReadSlot(wish.partition, lastNumber, wish.offset, wish.isolation);
         if (wish.offset < 0) {
             slot.failure = LogFailure.of(LogError.OFFSET_OUT_OF_RANGE, "the offset is negative");
         } else if (wish.partition.number() < 0) {
@@ -154,6 +161,9 @@ public final class Reads implements AutoCloseable {
                             .setMaxResponseBytes(
                                     Math.max(1, Math.min(RESPONSE_BYTES, wish.maxBytes)))
                             .setMaxMessageBytes(memory.maxBatchBytes())
+                            .setIsolation(wish.isolation)
+                            .setIncludeEnds(true)
+                            .setVerifiesChecksums(!metDamage)
                             .addAllAcceptCompression(acceptsZstd ? List.of() : WITHOUT_ZSTD)
                             .setDemand(Demand.newBuilder().setBytes(creditBytes));
             if (wish.leaderEpoch >= 0) {
@@ -273,7 +283,7 @@ public final class Reads implements AutoCloseable {
             slot.failure = Failures.of(response.getClosed());
             return;
         }
-        slot.highWatermark = response.getHighWatermark();
+        slot.noteEnds(response);
         slot.logStartOffset = response.getLogStartOffset();
         long nextOffset = response.getNext().getOffset();
         if (nextOffset <= slot.receivedOffset) {
@@ -281,6 +291,7 @@ public final class Reads implements AutoCloseable {
             return;
         }
         try {
+            verify(response);
             ByteBuffer bytes =
                     converter.convert(
                             response, slot.receivedOffset, slot.opened.getUsesAppendTime());
@@ -295,6 +306,22 @@ public final class Reads implements AutoCloseable {
         } catch (RefusedException e) {
             stopReading(slot);
             slot.failure = e.failure();
+        }
+    }
+
+    /** Verifies the batches, because the conversion would give damaged ones a valid checksum. */
+    private void verify(FetchResponse response) throws RefusedException {
+        for (RecordBatch batch : response.getBatchesList()) {
+            if (BatchChecksum.isWrong(batch)) {
+                LogError error = metDamage ? LogError.CORRUPT_LOG : LogError.RECONNECT;
+                metDamage = true;
+                throw new RefusedException(
+                        LogFailure.of(
+                                error,
+                                "the batch at offset "
+                                        + batch.getBaseOffset()
+                                        + " has a wrong checksum"));
+            }
         }
     }
 

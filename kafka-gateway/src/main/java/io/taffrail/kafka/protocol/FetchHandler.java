@@ -67,7 +67,8 @@ final class FetchHandler {
                                 partition,
                                 each.fetchOffset(),
                                 each.currentLeaderEpoch(),
-                                each.partitionMaxBytes()));
+                                each.partitionMaxBytes(),
+                                IsolationLevels.of(request.isolationLevel())));
             }
         }
         this.wishes = List.copyOf(byPartition.values());
@@ -176,7 +177,7 @@ final class FetchHandler {
                 new PartitionData()
                         .setPartitionIndex(wish.partition().number())
                         .setHighWatermark(slot.highWatermark())
-                        .setLastStableOffset(slot.highWatermark())
+                        .setLastStableOffset(slot.stableOffset())
                         .setLogStartOffset(slot.logStartOffset())
                         .setRecords(Chunks.NONE);
         if (isFenced(index) || slot.failure().isPresent()) {
@@ -200,6 +201,13 @@ final class FetchHandler {
                 && LOG_LINES.tryAcquire()) { // the response has no room for a message
             LOG.warn(
                     "a consumer cannot read partition {} of {}: {}. The gateway needs a heap of 32 times the largest batch",
+                    wish.partition().number(),
+                    PlainText.line(wish.partition().topic()),
+                    failure.message());
+        }
+        if (failure.error() == LogError.CORRUPT_LOG && LOG_LINES.tryAcquire()) {
+            LOG.warn(
+                    "a consumer waits at damaged records in partition {} of {}: {}. See 'taffrail cluster health'",
                     wish.partition().number(),
                     PlainText.line(wish.partition().topic()),
                     failure.message());

@@ -26,6 +26,7 @@ final class ListOffsetsHandler {
             ListOffsetsRequestData request, Call call) {
         ListOffsetsResponseData response = new ListOffsetsResponseData();
         OffsetQueries queries = new OffsetQueries();
+        queries.setIsolation(IsolationLevels.of(request.isolationLevel()));
         for (ListOffsetsTopic topic : request.topics()) {
             ListOffsetsTopicResponse answers = new ListOffsetsTopicResponse().setName(topic.name());
             response.topics().add(answers);

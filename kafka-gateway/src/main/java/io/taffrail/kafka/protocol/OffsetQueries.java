@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.OffsetQuery;
@@ -20,6 +21,10 @@ final class OffsetQueries {
     private final List<Receiver> receivers = new ArrayList<>();
 
     private record Receiver(Consumer<OffsetResult> found, Consumer<Errors> failed) {}
+
+    void setIsolation(Isolation isolation) {
+        request.setIsolation(isolation);
+    }
 
     /**
      * Adds a query, of which only the target is set.
