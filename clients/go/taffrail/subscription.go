@@ -42,7 +42,7 @@ type subscription struct {
 func newSubscription(c *connection, logger *slog.Logger, terms *pb.ConsumeOpen, autoCommit bool) *subscription {
 	terms.Delivery, terms.MaxMessageBytes = pb.Delivery_DELIVERY_BATCHES, maxMessageBytes
 	terms.MaxResponseBytes, terms.MaxUncommittedBytes, terms.Paced = 1<<20, 8<<20, true
-	terms.AcceptCompression = accepted
+	terms.AcceptCompression, terms.VerifiesChecksums = accepted, true
 	return &subscription{
 		connection: c,
 		logger:     logger,
@@ -230,6 +230,9 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 			return err
 		}
 		heard()
+		if err := verify(response, s.inbox.terms); err != nil {
+			return err
+		}
 		next := response.GetNext()
 		records, err := decode(next.GetTopic(), next.GetPartition(), response.GetBatches())
 		if err != nil {

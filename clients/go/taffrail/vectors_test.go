@@ -99,6 +99,30 @@ func TestBatchesAreDecodedAndEncodedAgain(t *testing.T) {
 	}
 }
 
+func TestAChangedBitIsRetriedOnce(t *testing.T) {
+	check := func(entry []byte, terms *pb.ConsumeOpen) error {
+		var response pb.ConsumeResponse
+		must(0, newConsumeCodec().Unmarshal(mem.BufferSlice{mem.SliceBuffer(entry)}, &response))
+		return verify(&response, terms)
+	}
+	for _, vector := range vectors[struct{ Batches []batchVector }]("batches.json", "").Batches {
+		must(0, check(vector.Entry, &pb.ConsumeOpen{}))
+		// The checksum, each field that it covers, and the records
+		for _, at := range []int{29, 39, 41, 43, 48, 53, 62, 71, 80, 85, 94} {
+			if at == len(vector.Entry) {
+				continue
+			}
+			changed, terms := bytes.Clone(vector.Entry), &pb.ConsumeOpen{VerifiesChecksums: true}
+			changed[at] ^= 4
+			for _, passes := range []bool{true, false} {
+				if err := fromStatus(status.Convert(check(changed, terms))); err.Reason != "CORRUPT_LOG" || err.isPassing() != passes {
+					t.Errorf("%s, byte %d: %#v", vector.Name, at, err)
+				}
+			}
+		}
+	}
+}
+
 func TestUnknownFieldsAreSkipped(t *testing.T) {
 	batch := &pb.RecordBatch{RecordCount: 1, Records: must(hex.DecodeString("0a081201763a017840011001"))}
 	if records := recordsOf(batch); len(records) != 1 || string(records[0].Value) != "v" {

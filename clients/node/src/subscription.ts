@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { setImmediate as nextTurn } from "node:timers/promises";
+import { verify } from "./checksum.js";
 import { ACCEPTED, decode } from "./codec.js";
 import { type Channel, type Connection, MAX_MESSAGE_BYTES } from "./connection.js";
 import { asFailure, backoffMs, closed, isPassing, TaffrailError } from "./errors.js";
@@ -44,6 +45,7 @@ export class Subscription {
       ACCEPTED,
     ];
     [terms.maxResponseBytes, terms.maxUncommittedBytes, terms.paced] = [1 << 20, 8 << 20, true];
+    terms.verifiesChecksums = true;
     this.inbox = new Inbox(terms, autoCommit);
   }
 
@@ -155,6 +157,7 @@ export class Subscription {
     const { send, ended } = channel.stream(GroupService.method.consume, (response) => {
       heard();
       this.#heard = performance.now();
+      verify(response, this.inbox.terms);
       this.#note(response);
       const { next, batches } = response;
       this.inbox.onResponse(response, next ? decode(next.topic, next.partition, batches) : []);

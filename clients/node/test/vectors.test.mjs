@@ -5,6 +5,7 @@ import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
 import { fromBinary } from "@bufbuild/protobuf";
+import { verify } from "../build/checksum.js";
 import { decode, murmur2, prepare, RecordsWriter } from "../build/codec.js";
 import { fromStatus, isPassing, storedNothing } from "../build/errors.js";
 import { FetchResponseSchema } from "../build/generated/taffrail/v1/log_service_pb.js";
@@ -31,6 +32,24 @@ test("batches are decoded and encoded again", () => {
     decoded.forEach((record) => writer.add(prepare(record), record.timestampMs - header.base_timestamp_ms));
     const expected = unhex(vector.without_null_value_hex ?? vector.records_plain_hex);
     if (!name.startsWith("compacted")) assert.deepEqual(writer.finish(false).records, expected);
+  }
+});
+
+test("a changed bit is retried once", () => {
+  for (const { entry_hex } of vectors("batches.json").batches) {
+    verify(fromBinary(FetchResponseSchema, unhex(entry_hex)), {});
+    // The checksum, each field that it covers, and the records
+    for (const at of [29, 39, 41, 43, 48, 53, 62, 71, 80, 85, 94]) {
+      const [changed, terms] = [unhex(entry_hex), { verifiesChecksums: true }];
+      if (at === changed.length) continue;
+      changed[at] ^= 4;
+      for (const passes of [true, false]) {
+        assert.throws(
+          () => verify(fromBinary(FetchResponseSchema, changed), terms),
+          (error) => error.reason === "CORRUPT_LOG" && isPassing(error) === passes,
+        );
+      }
+    }
   }
 });
 

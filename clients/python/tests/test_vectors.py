@@ -8,7 +8,8 @@ from pathlib import Path
 
 from google.rpc import code_pb2, error_details_pb2, status_pb2
 
-from taffrail import _errors, _profile, _records
+from taffrail import _checksum, _errors, _profile, _records
+from taffrail.v1.group_service_pb2 import ConsumeOpen, ConsumeResponse
 from taffrail.v1.log_service_pb2 import FetchResponse
 from taffrail.v1.records_pb2 import RecordBatch
 
@@ -47,6 +48,19 @@ class VectorsTest(unittest.TestCase):
                 expected.append((header["base_offset"] + delta, *data))
             batches = FetchResponse.FromString(unhex(vector["entry_hex"])).batches
             self.assertEqual(expected, [r[2:7] for r in _records.decode("t", 0, batches)])
+
+    def test_a_changed_bit_is_retried_once(self) -> None:
+        for vector in vectors("batches.json")["batches"]:
+            entry = unhex(vector["entry_hex"])
+            _checksum.verify(ConsumeResponse.FromString(entry), ConsumeOpen())
+            # The checksum, each field that it covers, and the records
+            for at in 29, 39, 41, 43, 48, 53, 62, 71, 80, 85, *range(94, len(entry)):
+                changed = entry[:at] + bytes([entry[at] ^ 4]) + entry[at + 1 :]
+                terms = ConsumeOpen(verifies_checksums=True)
+                for passes in True, False:
+                    with self.assertRaisesRegex(_errors.TaffrailError, "CORRUPT_LOG") as raised:
+                        _checksum.verify(ConsumeResponse.FromString(changed), terms)
+                    self.assertEqual(passes, _errors.is_passing(raised.exception))
 
     def test_unknown_fields_are_skipped(self):
         batch = RecordBatch(record_count=1, records=bytes.fromhex("0a081201763a017840011001"))

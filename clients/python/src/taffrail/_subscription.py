@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator, Sequence
 
 import grpc
 
-from taffrail import _errors
+from taffrail import _checksum, _errors
 from taffrail._connection import MAX_MESSAGE_BYTES, Connection, backoff
 from taffrail._errors import TaffrailError
 from taffrail._inbox import Chunk, Inbox, Partition, Span
@@ -43,6 +43,7 @@ class Subscription:
         terms.delivery, terms.max_message_bytes = log.DELIVERY_BATCHES, MAX_MESSAGE_BYTES
         terms.max_response_bytes, terms.max_uncommitted_bytes, terms.paced = 1 << 20, 8 << 20, True
         terms.accept_compression.extend(ACCEPTED)
+        terms.verifies_checksums = True
         self.terms = terms
         self._connection = connection
         self._request_timeout = request_timeout
@@ -248,6 +249,7 @@ class Subscription:
             self._heard = time.monotonic()
         try:
             for response in call:
+                _checksum.verify(response, self.terms)
                 records = decode(response.next.topic, response.next.partition, response.batches)
                 _report(response, self._has_joined)
                 with self._lock:
