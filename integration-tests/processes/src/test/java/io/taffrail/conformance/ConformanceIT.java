@@ -41,6 +41,7 @@ class ConformanceIT {
     private static final List<Class<?>> AREAS =
             List.of(
                     DataCases.class,
+                    DamageCases.class,
                     ConnectionCases.class,
                     ProducerCases.class,
                     ConsumerCases.class,

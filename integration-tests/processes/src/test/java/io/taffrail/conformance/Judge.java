@@ -105,6 +105,16 @@ final class Judge {
         patiently(() -> admin().createTopic(request.build()));
     }
 
+    void createWithOneReplica(String topic) throws Exception {
+        CreateTopicRequest request =
+                CreateTopicRequest.newBuilder()
+                        .setTopic(topic)
+                        .setPartitionCount(1)
+                        .setReplicationFactor(1)
+                        .build();
+        patiently(() -> admin().createTopic(request));
+    }
+
     void delete(String topic) throws Exception {
         patiently(
                 () -> admin().deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build()));
