@@ -19,6 +19,7 @@ import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.testsupport.EntryDamage;
@@ -130,18 +131,42 @@ class DamagedDeliveryTest {
         long writer = WriterIds.of(1, 0, 1);
         for (Delivery delivery : List.of(Delivery.DELIVERY_BATCHES, Delivery.DELIVERY_RECORDS)) {
             lead();
-            Batches.append(
-                    leader,
-                    Batches.at(1, "first"),
-                    new RecordBatchBuilder(Compression.NONE)
-                            .producer(writer, 0, 0)
-                            .append(1, null, new byte[1], List.of())
-                            .build());
+            Batches.append(leader, Batches.at(1, "first"), transactional(writer));
             var unused =
                     leader.log().appendMarker(new TransactionId(writer, 0), ConfirmedShare.NONE, 1);
             Batches.appendEach(leader, "last");
             damage.inLog(leader.log().directory(), 1);
             assertEndsAt(1, openAt(topic, 0).setDelivery(delivery), LogError.CORRUPT_LOG);
+        }
+    }
+
+    private static ProducedBatch transactional(long writer) {
+        return new RecordBatchBuilder(Compression.NONE)
+                .producer(writer, 0, 0)
+                .append(1, null, new byte[1], List.of())
+                .build();
+    }
+
+    /** The marker's base sequence is the number of records that it commits. */
+    @Test
+    void recoveryNoticesADamagedMarker() throws IOException {
+        long writer = WriterIds.of(1, 0, 1);
+        lead();
+        Batches.append(leader, transactional(writer));
+        var unused =
+                leader.log()
+                        .appendMarker(new TransactionId(writer, 0), new ConfirmedShare(1, 0, 1), 1);
+        Batches.appendEach(leader, "last");
+        leader.log().flush();
+        leader.log().checkpoint();
+        leader.log().abandon();
+        Path directory = leader.log().directory();
+        EntryDamage.BASE_SEQUENCE.inLog(directory, 1);
+        try (var recovered =
+                FakePartitionLeader.open(
+                        directory.getParent(), leader.partition(), LogConfig.DEFAULT, 2)) {
+            leader = recovered;
+            assertReported(1);
         }
     }
 

@@ -84,7 +84,10 @@ public final class EntryScanner {
         if (position + entryBytes > endPosition) {
             return EntryCheck.INCOMPLETE;
         }
+        // A marker has no records to skip, and its header decides whether other entries are
+        // aborted.
         if (depth == Depth.HEADERS
+                && entryBytes > HEADER_BYTES
                 && EntryCheck.checkHeader(
                                 buffer, at(), limit, partition.topicId(), partition.partition())
                         == EntryCheck.VALID) {
