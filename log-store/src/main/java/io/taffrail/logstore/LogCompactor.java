@@ -129,7 +129,11 @@ public final class LogCompactor {
     public Result run(long nowMs, LongSupplier tombstoneEnd) throws IOException {
         Pass pass = new Pass(nowMs, log.generation(), tombstoneEnd);
         try {
-            compact(pass);
+            AbortIndex.reading(
+                    () -> {
+                        compact(pass);
+                        return null;
+                    });
         } catch (IOException e) {
             if (pass.generation == log.generation()) {
                 throw e;
@@ -228,6 +232,7 @@ public final class LogCompactor {
                         }
                     }
                     pass.producers.stored(entry, at);
+                    pass.producers.limitAborted();
                     pass.mappedEndOffset = RecordBatchLayout.endOffset(entry, at);
                     return true;
                 });

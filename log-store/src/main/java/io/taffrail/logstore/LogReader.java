@@ -127,7 +127,7 @@ final class LogReader {
         return Optional.of(LogSlice.empty(fromOffset));
     }
 
-    private static int indexOf(List<Segment> segments, long offset) {
+    static int indexOf(List<Segment> segments, long offset) {
         int low = 0;
         int high = segments.size();
         while (high - low > 1) {

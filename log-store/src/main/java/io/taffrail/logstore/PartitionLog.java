@@ -90,6 +90,7 @@ public final class PartitionLog implements AutoCloseable {
     private final LogSegments segments;
     private final LeaderEpochs epochs;
     private final LogWriter writer;
+    private final AbortIndex aborts;
     private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
     private volatile boolean suspicionReported; // and still on disk
     private long checkpointedEndOffset = -1; // log end offset at the last checkpoint
@@ -126,7 +127,8 @@ public final class PartitionLog implements AutoCloseable {
                         partition,
                         config.timestampType(),
                         config.indexIntervalBytes(),
-                        environment.producers().max());
+                        environment.producers().max(),
+                        environment.producers()::keepsAbortsOnDisk);
         if (environment.journal().isPresent()) {
             environment.journal().get().beforeOpening(directory);
         }
@@ -144,8 +146,12 @@ public final class PartitionLog implements AutoCloseable {
                         cleanEndOffset,
                         notReplayed,
                         environment.journal().isPresent());
+        new AbortFiles(context)
+                .truncateTo(recovered.segments(), recovered.producers().transactions());
         recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
-        return new PartitionLog(environment, fence, files, context, config, recovered);
+        PartitionLog log = new PartitionLog(environment, fence, files, context, config, recovered);
+        log.aborts.update();
+        return log;
     }
 
     private PartitionLog(
@@ -181,7 +187,7 @@ public final class PartitionLog implements AutoCloseable {
                         recovered.producers(),
                         tail,
                         this::copyToJournal);
-        recovered.producers().forgetAbortedBelow(claims.logStartOffset());
+        this.aborts = new AbortIndex(this, writer);
         this.slices = new Slices(environment.clock());
         this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
@@ -460,7 +466,7 @@ public final class PartitionLog implements AutoCloseable {
      * highWatermark}. It ends at the stable offset (T10). Never waits for the disk.
      */
     public Visibility visibility(long highWatermark) {
-        return writer.visibility(highWatermark);
+        return aborts.visibility(highWatermark);
     }
 
     private long stableOffset() {
@@ -704,7 +710,7 @@ public final class PartitionLog implements AutoCloseable {
      * the caller must {@link #read}. Never waits for the disk.
      */
     public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
-        return fromOffset < logStartOffset() || !damage().isEmpty()
+        return fromOffset < aborts.memoryStartOffset() || !damage().isEmpty()
                 ? Optional.empty()
                 : tail.flatMap(kept -> kept.read(fromOffset, endOffset, maxBytes));
     }
@@ -729,7 +735,7 @@ public final class PartitionLog implements AutoCloseable {
     /** Returns the first visible record with a timestamp of at least {@code timestampMs}. */
     public Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible)
             throws IOException {
-        return reader.offsetOfTime(timestampMs, visible);
+        return AbortIndex.reading(() -> reader.offsetOfTime(timestampMs, visible));
     }
 
     /**
@@ -737,7 +743,7 @@ public final class PartitionLog implements AutoCloseable {
      * visible.
      */
     public Optional<TimedOffset> offsetOfHighestTime(Visibility visible) throws IOException {
-        return reader.offsetOfHighestTime(visible);
+        return AbortIndex.reading(() -> reader.offsetOfHighestTime(visible));
     }
 
     /**
@@ -859,7 +865,6 @@ public final class PartitionLog implements AutoCloseable {
             writer.roll(); // keeps one segment, which is empty
         }
         claims.raiseLogStart(offset);
-        writer.producers().forgetAbortedBelow(offset);
         segments.deleteBelow(offset);
         epochs.truncateFromStart(segments.current().get(0).baseOffset());
     }
@@ -934,7 +939,12 @@ public final class PartitionLog implements AutoCloseable {
             tail.ifPresent(LogTail::clear);
             truncations.incrementAndGet();
             try {
-                files.patiently(context.directory(), change);
+                files.patiently(
+                        context.directory(),
+                        () -> {
+                            change.run();
+                            aborts.truncated();
+                        });
             } finally {
                 truncations.incrementAndGet();
             }
@@ -1091,7 +1101,6 @@ public final class PartitionLog implements AutoCloseable {
                 () -> {
                     requireGeneration(generation);
                     claims.raiseCompactedEnd(endOffset);
-                    writer.producers().forgetAbortedBelow(endOffset);
                 });
     }
 
@@ -1118,6 +1127,7 @@ public final class PartitionLog implements AutoCloseable {
                         guard.close();
                         fence.restrictTo(FencedFiles.Access.READ);
                         writer.producers().discard();
+                        aborts.close();
                     });
         } catch (IOException e) {
             abandon(); // the caller will not call close again
@@ -1136,6 +1146,7 @@ public final class PartitionLog implements AutoCloseable {
             guard.close();
             fence.restrictTo(FencedFiles.Access.READ);
             writer.producers().discard();
+            aborts.close();
             segments.abandon();
             claims.close();
         } finally {
@@ -1191,6 +1202,7 @@ public final class PartitionLog implements AutoCloseable {
     private <T> T forcingIfItRolls(LogGuard.Answer<T> change) throws IOException {
         int before = segments.current().size();
         T answer = change.get();
+        aborts.update();
         if (config.flush() == FlushPolicy.OS && segments.current().size() > before) {
             // A segment was closed. No caller waits for this round, but it raises the recovery
             // point.

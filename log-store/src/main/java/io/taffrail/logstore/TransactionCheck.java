@@ -66,13 +66,19 @@ final class TransactionCheck {
                                     + MAX_OPEN
                                     + " open transactions. Use fewer writers"));
         }
-        return producers.hasRoomForTransaction()
-                ? Optional.empty()
-                : Optional.of(
-                        LogFailure.of(
-                                LogError.OVERLOADED,
-                                partition
-                                        + " has no room for another transaction until retention or compaction removes aborted ones."
-                                        + " Trim the topic, or raise the broker's produce.max.producers"));
+        if (producers.hasRoomForTransaction()) {
+            return Optional.empty();
+        }
+        String remedy =
+                producers.keepsAbortsOnDisk()
+                        ? "open ones end. Use fewer writers"
+                        : "retention or compaction removes aborted ones. Trim the topic, finalize the upgrade";
+        return Optional.of(
+                LogFailure.of(
+                        LogError.OVERLOADED,
+                        partition
+                                + " has no room for another transaction until "
+                                + remedy
+                                + ", or raise the broker's produce.max.producers"));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.producer;
 
+import io.taffrail.logstore.transaction.TransactionStates;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
@@ -40,17 +41,30 @@ public final class ProducerLimit {
     private static final long TRANSACTIONS = 4;
 
     private final int max;
+    private final BooleanSupplier abortsOnDisk;
     private final Set<ProducerStates> logs = new LinkedHashSet<>();
     private final AtomicInteger producers = new AtomicInteger(); // including reservations
     private final AtomicLong earlierBatches = new AtomicLong();
-    private final AtomicLong transactions = new AtomicLong();
+    private final AtomicLong openTransactions = new AtomicLong();
+    private final AtomicLong abortedTransactions = new AtomicLong(); // in memory
     private final AtomicLong evictions = new AtomicLong();
+    private volatile int logCount;
 
+    /** Creates a limit for logs that keep all aborted ranges in memory, as older builds expect. */
     public ProducerLimit(int max) {
+        this(max, () -> false);
+    }
+
+    /**
+     * @param abortsOnDisk returns whether the logs may move aborted ranges to disk (T14). They then
+     *     refuse no transaction because of aborts, but need a build with feature level 4
+     */
+    public ProducerLimit(int max, BooleanSupplier abortsOnDisk) {
         if (max < 1) {
             throw new IllegalArgumentException("max is " + max + ", but must be at least 1");
         }
         this.max = max;
+        this.abortsOnDisk = abortsOnDisk;
     }
 
     /**
@@ -102,10 +116,12 @@ public final class ProducerLimit {
 
     synchronized void add(ProducerStates log) {
         logs.add(log);
+        logCount = logs.size();
     }
 
     synchronized void remove(ProducerStates log) {
         logs.remove(log);
+        logCount = logs.size();
     }
 
     /**
@@ -162,14 +178,49 @@ public final class ProducerLimit {
         }
     }
 
-    void countTransactions(int more) {
-        transactions.addAndGet(more);
+    // Transactions
+
+    public boolean keepsAbortsOnDisk() {
+        return abortsOnDisk.getAsBoolean();
+    }
+
+    void countTransactions(int moreOpen, int moreAborted) {
+        openTransactions.addAndGet(moreOpen);
+        abortedTransactions.addAndGet(moreAborted);
+    }
+
+    /** Returns how many of these transactions count towards a refusal. */
+    long charged(long open, long aborted) {
+        return keepsAbortsOnDisk() ? open : open + aborted;
     }
 
     /**
      * Returns whether a leader may open a transaction. Followers take theirs above the limit too.
      */
     boolean hasRoomForTransaction() {
-        return transactions.get() < TRANSACTIONS * max;
+        return charged(openTransactions.get(), abortedTransactions.get()) < maxTransactions();
+    }
+
+    /** Returns the number of aborted ranges above which a log moves some to disk. */
+    int abortedAllowance() {
+        return shareOf(
+                maxTransactions() / 2,
+                Math.min(2 * TransactionStates.BLOCK_RANGES, maxOfOneLog() / 2));
+    }
+
+    /** Returns the number of aborted ranges that may wait in memory behind an open transaction. */
+    int maxAborted() {
+        return shareOf(maxTransactions(), maxOfOneLog());
+    }
+
+    /** Returns {@code wanted}, or at most an equal share of half the budget once that is spent. */
+    private int shareOf(long budget, int wanted) {
+        return openTransactions.get() + abortedTransactions.get() < budget
+                ? wanted
+                : (int) Math.min(wanted, budget / 2 / Math.max(1, logCount));
+    }
+
+    private long maxTransactions() {
+        return TRANSACTIONS * max;
     }
 }

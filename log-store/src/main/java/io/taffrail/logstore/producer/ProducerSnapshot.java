@@ -21,14 +21,14 @@ import java.util.Map;
  * it.
  *
  * <pre>
- * 4  magic "TFPS"       4  version: 2 if there are transactions, else 1       8  offset       4  number of blocks
+ * 4  magic "TFPS"       4  version: 1; 2 with transactions; 3 with evicted ranges      8  offset       4  number of blocks
  * for each producer, a block of checksums, which may be missing:
  *     8 producer id   4 always -1   8 zero   4 number of batches
  *     each: 4 crc32c   12 zero   8 base timestamp
  * and then a block of state:
  *     8 producer id   4 epoch   8 last append time   4 number of batches
  *     each: 4 first sequence   4 offset delta   8 base offset   8 append time
- *    in version 2, a {@link TransactionSection}
+ *    from version 2 on, a {@link TransactionSection}
  *   4  CRC-32C of everything before
  * </pre>
  *
@@ -41,6 +41,7 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     static final int MAGIC = 0x53504654;
     static final int VERSION = 1;
     static final int VERSION_WITH_TRANSACTIONS = 2;
+    static final int VERSION_WITH_EVICTED = 3;
     static final int FIXED_BYTES = 20;
     static final int PRODUCER_BYTES = 24;
     static final int BATCH_BYTES = 24;
@@ -109,7 +110,7 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
 
     private static ByteBuffer encode(ProducerStates states, ByteBuffer transactions, long offset) {
         Map<Long, ProducerState> byId = states.byId();
-        int version = transactions.hasRemaining() ? VERSION_WITH_TRANSACTIONS : VERSION;
+        int version = transactions.hasRemaining() ? versionWithTransactions(states) : VERSION;
         int size = FIXED_BYTES + transactions.remaining() + Integer.BYTES;
         for (ProducerState state : byId.values()) {
             size += 2 * (PRODUCER_BYTES + state.batches().size() * BATCH_BYTES);
@@ -119,6 +120,12 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
         byId.forEach((id, state) -> encode(bytes, id, state));
         bytes.put(transactions);
         return bytes.putInt(Checksum.of(bytes.duplicate().flip())).flip();
+    }
+
+    private static int versionWithTransactions(ProducerStates states) {
+        return states.transactions().evicted().isEmpty()
+                ? VERSION_WITH_TRANSACTIONS
+                : VERSION_WITH_EVICTED;
     }
 
     private static void encode(ByteBuffer bytes, long id, ProducerState state) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.producer;
 
+import io.taffrail.logstore.transaction.AbortBlock;
 import io.taffrail.logstore.transaction.TransactionStates;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.Markers;
@@ -12,7 +13,9 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
@@ -30,7 +33,8 @@ public final class ProducerStates {
     private Map<Long, ProducerState> byId = new LinkedHashMap<>(); // by last offset
     private final TransactionStates transactions = new TransactionStates();
     private ProducerLimit limit;
-    private int countedTransactions; // in the limit
+    private int countedOpen; // in the limit
+    private int countedAborted;
     private int peakSize;
     private int reserved;
 
@@ -125,7 +129,7 @@ public final class ProducerStates {
         }
         if (Markers.isOfTransaction(entry, at)) {
             transactions.stored(entry, at);
-            countTransactions(transactions.size());
+            countTransactions();
             if (Markers.isMarker(entry, at)) {
                 return; // it changes no sequence or epoch (T7)
             }
@@ -177,21 +181,62 @@ public final class ProducerStates {
 
     /** Returns whether this log and its node may remember another transaction. */
     public synchronized boolean hasRoomForTransaction() {
-        return countedTransactions < limit.maxOfOneLog() && limit.hasRoomForTransaction();
+        return limit.charged(countedOpen, countedAborted) < limit.maxOfOneLog()
+                && limit.hasRoomForTransaction();
+    }
+
+    public boolean keepsAbortsOnDisk() {
+        return limit.keepsAbortsOnDisk();
     }
 
     /**
-     * Forgets aborted transactions that end below {@code offset}, where no aborted record is left.
+     * Frees the memory of older aborted ranges.
+     *
+     * @param floor offset below which readers meet no aborted record
+     * @param store receives the ranges above it before they leave the memory
      */
-    public void forgetAbortedBelow(long offset) {
-        transactions.forgetAbortedBelow(offset);
-        countTransactions(transactions.size());
+    public void releaseAborted(long floor, long activeBaseOffset, Consumer<AbortBlock> store) {
+        if (keepsAbortsOnDisk()) {
+            // Not forgotten, because a log that loses its checkpoint starts at its first segment.
+            transactions.evictBelow(floor);
+            storeAborted(activeBaseOffset, store);
+            limitAborted();
+        } else {
+            transactions.forgetAbortedBelow(floor);
+            countTransactions();
+        }
     }
 
-    private synchronized void countTransactions(int count) {
-        if (count != countedTransactions) {
-            limit.countTransactions(count - countedTransactions);
-            countedTransactions = count;
+    private void storeAborted(long activeBaseOffset, Consumer<AbortBlock> store) {
+        while (true) {
+            countTransactions();
+            Optional<AbortBlock> block =
+                    transactions.nextBlock(limit.abortedAllowance(), activeBaseOffset);
+            if (block.isEmpty()) {
+                return;
+            }
+            store.accept(block.get());
+            transactions.evictBelow(block.get().span().endOffset());
+        }
+    }
+
+    /**
+     * Evicts aborted ranges above the limit without storing them. Readers can rebuild them (T14).
+     */
+    public void limitAborted() {
+        transactions.evictIfMoreThan(limit.maxAborted());
+        countTransactions();
+    }
+
+    private void countTransactions() {
+        countTransactions(transactions.openCount(), transactions.aborted().size());
+    }
+
+    private synchronized void countTransactions(int open, int aborted) {
+        if (open != countedOpen || aborted != countedAborted) {
+            limit.countTransactions(open - countedOpen, aborted - countedAborted);
+            countedOpen = open;
+            countedAborted = aborted;
         }
     }
 
@@ -201,8 +246,9 @@ public final class ProducerStates {
     public void countIn(ProducerLimit shared, long nowMs) {
         synchronized (this) {
             limit = shared;
-            countedTransactions = 0;
-            countTransactions(transactions.size());
+            countedOpen = 0;
+            countedAborted = 0;
+            countTransactions();
             limit.count(
                     byId.size(),
                     byId.values().stream().mapToInt(ProducerState::earlierBatches).sum());
@@ -216,7 +262,7 @@ public final class ProducerStates {
     public void discard() {
         limit.remove(this);
         forgetOldest(Integer.MAX_VALUE);
-        countTransactions(0);
+        countTransactions(0, 0);
     }
 
     /** Reserves room for a new producer until {@link #stored}. Returns false if there is none. */

@@ -57,7 +57,9 @@ final class SnapshotReader {
         ByteBuffer head = next(ProducerSnapshot.FIXED_BYTES);
         int magic = head.getInt();
         int version = head.getInt();
-        boolean hasTransactions = version == ProducerSnapshot.VERSION_WITH_TRANSACTIONS;
+        boolean hasEvicted = version == ProducerSnapshot.VERSION_WITH_EVICTED;
+        boolean hasTransactions =
+                hasEvicted || version == ProducerSnapshot.VERSION_WITH_TRANSACTIONS;
         require(
                 magic == ProducerSnapshot.MAGIC
                         && (version == ProducerSnapshot.VERSION || hasTransactions),
@@ -77,6 +79,9 @@ final class SnapshotReader {
         ProducerStates states = new ProducerStates(limit.max());
         if (hasTransactions) {
             TransactionSection.read(this::next, states.transactions());
+        }
+        if (hasEvicted) {
+            TransactionSection.readEvicted(this::next, states.transactions());
         }
         int computed = (int) crc.getValue();
         require(next(Integer.BYTES).getInt() == computed, "its checksum");

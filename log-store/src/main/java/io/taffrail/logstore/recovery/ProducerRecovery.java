@@ -6,6 +6,7 @@ import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.model.batch.Markers;
 import java.io.IOException;
 import java.util.List;
 
@@ -54,9 +55,19 @@ public final class ProducerRecovery {
         }
         for (Segment segment : segments) {
             if (segment.endOffset() > from && segment.baseOffset() < offset) {
-                SegmentEntries.visit(segment, from, offset, producers::stored);
+                SegmentEntries.visit(segment, from, offset, replayInto(producers, context));
             }
         }
         return producers;
+    }
+
+    private static SegmentEntries.Visitor replayInto(
+            ProducerStates producers, SegmentContext context) {
+        return (entry, at) -> {
+            producers.stored(entry, at);
+            if (Markers.isMarker(entry, at) && context.abortsOnDisk().getAsBoolean()) {
+                producers.limitAborted();
+            }
+        };
     }
 }

@@ -4,12 +4,14 @@ package io.taffrail.logstore.segment;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.model.TopicPartition;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
 
 /**
  * Settings and files that all segments of a log share.
  *
  * @param indexIntervalBytes bytes of log for each slot of an index
  * @param maxProducers limit of the node, which also bounds each producer state that is rebuilt
+ * @param abortsOnDisk returns whether such a state may evict aborted ranges
  */
 public record SegmentContext(
         FileSystem files,
@@ -17,7 +19,8 @@ public record SegmentContext(
         TopicPartition partition,
         TimestampType timestampType,
         int indexIntervalBytes,
-        int maxProducers) {
+        int maxProducers,
+        BooleanSupplier abortsOnDisk) {
     public static final String LOG_SUFFIX = ".log";
 
     /**
@@ -36,7 +39,13 @@ public record SegmentContext(
     /** Returns the context of the same log with other access to its files. */
     public SegmentContext on(FileSystem other) {
         return new SegmentContext(
-                other, directory, partition, timestampType, indexIntervalBytes, maxProducers);
+                other,
+                directory,
+                partition,
+                timestampType,
+                indexIntervalBytes,
+                maxProducers,
+                abortsOnDisk);
     }
 
     IndexFile indexFile(long baseOffset, IndexFile.Kind kind) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.transaction;
 
+import io.taffrail.logstore.transaction.AbortedRanges.Range;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -9,7 +10,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Section with the transactions in a producer snapshot of version 2.
+ * Section with the transactions in a producer snapshot of version 2 or 3.
  *
  * <pre>
  *   4  number of open transactions, oldest first
@@ -19,12 +20,13 @@ import java.util.function.Function;
  *      each: 8 first offset of the transaction  8 offset of the marker
  *   4  number of aborted ranges
  *      each: 8 writer  4 number  8 first offset  8 offset of the marker  4 first aborted sequence
+ *  in version 3, the span whose aborted ranges are on disk: 8 first offset  8 end offset
  * </pre>
  */
 public final class TransactionSection {
     private static final int OPEN_BYTES = 64;
     private static final int ENDING_BYTES = 16;
-    private static final int ABORTED_BYTES = 32;
+    private static final int SPAN_BYTES = 16;
 
     /** Bytes of a snapshot. */
     public interface Source {
@@ -37,10 +39,12 @@ public final class TransactionSection {
     /** Returns the section, or no bytes if there is nothing to store. */
     public static ByteBuffer encode(TransactionStates states) {
         TransactionStates.Content content = states.content();
+        OffsetSpan evicted = content.aborted().evicted();
         int size =
                 content.open().size() * OPEN_BYTES
                         + content.endings().size() * ENDING_BYTES
-                        + content.aborted().size() * ABORTED_BYTES;
+                        + content.aborted().size() * Range.BYTES
+                        + (evicted.isEmpty() ? 0 : SPAN_BYTES);
         if (size == 0) {
             return ByteBuffer.allocate(0);
         }
@@ -58,10 +62,9 @@ public final class TransactionSection {
             bytes.putLong(ending.firstOffset()).putLong(ending.markerOffset());
         }
         bytes.putInt(content.aborted().size());
-        for (AbortedRanges.Range range : content.aborted().ranges()) {
-            bytes.putLong(range.writerId()).putInt(range.number());
-            bytes.putLong(range.firstOffset()).putLong(range.markerOffset());
-            bytes.putInt(range.firstSequence());
+        content.aborted().ranges().forEach(range -> range.writeTo(bytes));
+        if (!evicted.isEmpty()) {
+            bytes.putLong(evicted.fromOffset()).putLong(evicted.endOffset());
         }
         return bytes.flip();
     }
@@ -88,21 +91,14 @@ public final class TransactionSection {
                         source,
                         ENDING_BYTES,
                         b -> new TransactionStates.Ending(b.getLong(), b.getLong()));
-        AbortedRanges aborted = AbortedRanges.NONE;
-        for (AbortedRanges.Range range :
-                readList(
-                        source,
-                        ABORTED_BYTES,
-                        b ->
-                                new AbortedRanges.Range(
-                                        b.getLong(),
-                                        b.getInt(),
-                                        b.getLong(),
-                                        b.getLong(),
-                                        b.getInt()))) {
-            aborted = aborted.plus(range);
-        }
+        AbortedRanges aborted = AbortedRanges.of(readList(source, Range.BYTES, Range::read));
         states.restore(new TransactionStates.Content(open, endings, aborted));
+    }
+
+    /** Reads the rest of a section of version 3, after {@link #read}. */
+    public static void readEvicted(Source source, TransactionStates states) throws IOException {
+        ByteBuffer span = source.next(SPAN_BYTES);
+        states.restoreEvicted(new OffsetSpan(span.getLong(), span.getLong()));
     }
 
     private static <T> List<T> readList(Source source, int itemBytes, Function<ByteBuffer, T> item)

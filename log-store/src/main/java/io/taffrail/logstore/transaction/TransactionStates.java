@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.transaction;
 
+import io.taffrail.logstore.transaction.AbortedRanges.Range;
 import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,10 +22,14 @@ public final class TransactionStates {
     /** Number of markers above the high watermark from which the oldest two are merged. */
     static final int MAX_ENDINGS = 1_024;
 
+    /** Number of aborted ranges that leave the memory together: 16 KiB in a file. */
+    public static final int BLOCK_RANGES = 512;
+
     private final Map<TransactionId, UndecidedShare> open =
             new LinkedHashMap<>(); // by first offset
     private final Deque<Ending> endings = new ArrayDeque<>(0); // both offsets rise
     private volatile AbortedRanges aborted = AbortedRanges.NONE;
+    private List<Range> byMarker = new ArrayList<>(); // the same ranges
     private volatile boolean unfinished;
 
     /**
@@ -49,14 +56,10 @@ public final class TransactionStates {
         long markerOffset = RecordBatchLayout.baseOffset(entry, at);
         int count = RecordBatchLayout.baseSequence(entry, at);
         if (count < ended.endSequence()) {
-            aborted =
-                    aborted.plus(
-                            new AbortedRanges.Range(
-                                    id.writerId(),
-                                    id.number(),
-                                    ended.firstOffset(),
-                                    markerOffset,
-                                    count));
+            Range range =
+                    new Range(id.writerId(), id.number(), ended.firstOffset(), markerOffset, count);
+            byMarker.add(range);
+            aborted = aborted.plus(range);
         }
         add(new Ending(ended.firstOffset(), markerOffset));
     }
@@ -94,8 +97,7 @@ public final class TransactionStates {
     }
 
     private synchronized long firstUnfinished(long highWatermark) {
-        long first =
-                open.isEmpty() ? Long.MAX_VALUE : open.values().iterator().next().firstOffset();
+        long first = decidedEndOffset(Long.MAX_VALUE);
         for (Ending ending : endings) {
             if (ending.markerOffset >= highWatermark) {
                 return Math.min(first, ending.firstOffset);
@@ -117,16 +119,104 @@ public final class TransactionStates {
         return open.size();
     }
 
-    /** Returns the number of open and aborted transactions. */
-    public synchronized int size() {
-        return open.size() + aborted.size();
+    /** Returns the offset below which every batch has its marker, committed or not. */
+    public synchronized long decidedEndOffset(long logEndOffset) {
+        return open.isEmpty() ? logEndOffset : open.values().iterator().next().firstOffset();
+    }
+
+    // Aborted ranges
+
+    /** Returns the aborted ranges in memory. */
+    public AbortedRanges aborted() {
+        return aborted;
+    }
+
+    /** Returns whether there are aborted ranges, in memory or evicted. */
+    public boolean hasAborts() {
+        return !aborted.isEmpty();
+    }
+
+    /** Returns the offsets whose aborted ranges may have left the memory. */
+    public OffsetSpan evicted() {
+        return aborted.evicted();
     }
 
     /**
      * Forgets aborted transactions that end below {@code offset}, where no aborted record is left.
      */
     public synchronized void forgetAbortedBelow(long offset) {
-        aborted = aborted.from(offset);
+        remove(abortedBelow(offset), evicted());
+    }
+
+    /**
+     * Removes the ranges that end below {@code offset} from memory. Readers then ask the disk
+     * (T14).
+     */
+    public synchronized void evictBelow(long offset) {
+        List<Range> below = abortedBelow(offset);
+        long from = Math.min(evicted().fromOffset(), firstOffsetOf(below));
+        if (from < offset && evicted().endOffset() < offset) {
+            remove(below, new OffsetSpan(from, offset));
+        }
+    }
+
+    /** Evicts all but the newest half of {@code max} ranges, if there are more than {@code max}. */
+    public synchronized void evictIfMoreThan(int max) {
+        if (byMarker.size() > max) {
+            evictBelow(byMarker.get(byMarker.size() - max / 2 - 1).markerOffset() + 1);
+        }
+    }
+
+    /**
+     * Returns the next block to store and evict: the oldest ranges if there are more than {@code
+     * allowance}, or else those of closed segments. Ranges behind an open transaction must wait.
+     */
+    public synchronized Optional<AbortBlock> nextBlock(int allowance, long activeBaseOffset) {
+        long decidedEnd = decidedEndOffset(Long.MAX_VALUE);
+        if (byMarker.size() > allowance) {
+            Range last = byMarker.get(Math.min(BLOCK_RANGES, byMarker.size() - allowance / 2) - 1);
+            if (last.markerOffset() < decidedEnd) {
+                return Optional.of(blockBelow(last.markerOffset() + 1));
+            }
+        }
+        boolean closedSegmentsAreDue =
+                activeBaseOffset <= decidedEnd
+                        && evicted().endOffset() < activeBaseOffset
+                        && !(evicted().isEmpty() && abortedBelow(activeBaseOffset).isEmpty());
+        return closedSegmentsAreDue ? Optional.of(blockBelow(activeBaseOffset)) : Optional.empty();
+    }
+
+    private AbortBlock blockBelow(long endOffset) {
+        long from = evicted().isEmpty() ? firstOffsetOf(byMarker) : evicted().endOffset();
+        OffsetSpan span = new OffsetSpan(from, endOffset);
+        return new AbortBlock(span, aborted.touching(span));
+    }
+
+    private static long firstOffsetOf(List<Range> ranges) {
+        long first = Long.MAX_VALUE;
+        for (Range range : ranges) {
+            first = Math.min(first, range.firstOffset());
+        }
+        return first;
+    }
+
+    private List<Range> abortedBelow(long offset) {
+        int count = 0;
+        while (count < byMarker.size() && byMarker.get(count).markerOffset() < offset) {
+            count++;
+        }
+        return byMarker.subList(0, count);
+    }
+
+    private void remove(List<Range> oldest, OffsetSpan evicted) {
+        aborted = aborted.minus(oldest).withEvicted(evicted); // readers must see both or neither
+        if (!oldest.isEmpty()) {
+            byMarker = new ArrayList<>(byMarker.subList(oldest.size(), byMarker.size()));
+        }
+    }
+
+    synchronized void restoreEvicted(OffsetSpan span) {
+        aborted = aborted.withEvicted(span);
     }
 
     synchronized Content content() {
@@ -140,6 +230,8 @@ public final class TransactionStates {
         endings.clear();
         endings.addAll(content.endings);
         aborted = content.aborted;
+        byMarker = new ArrayList<>(aborted.ranges());
+        byMarker.sort(Comparator.comparingLong(Range::markerOffset));
         unfinished = !open.isEmpty() || !endings.isEmpty();
     }
 }
