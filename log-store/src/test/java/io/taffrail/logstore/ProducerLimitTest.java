@@ -10,9 +10,12 @@ import io.taffrail.logstore.AppendResult.Rejected;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.producer.ProducerStates;
+import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.Clock;
+import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -151,6 +154,29 @@ class ProducerLimitTest {
         nowMs -= Duration.ofDays(365).toMillis();
         log.rollIfTooOld();
         assertThat(log.segmentCount()).isEqualTo(3);
+    }
+
+    @Test
+    void writersThatAbortedGiveWayAtOnce() throws IOException {
+        ProducerLimit onDisk = new ProducerLimit(100, () -> true);
+        PartitionLog log = open("a", onDisk);
+        flood(log, 1, 10);
+        for (int n = 1; n <= 200; n++) {
+            abort(log, WriterIds.of(1, 0, n));
+        }
+        assertThat(onDisk.producers()).isEqualTo(30);
+        long running = WriterIds.of(1, 0, 200); // only a share of an earlier attempt was aborted
+        assertThat(send(log, List.of(batch(running, 1, 0, "a")))).isOne();
+
+        assertThat(flood(log, 11, 200)).isEqualTo(69);
+
+        assertThat(knows(log, 1)).isTrue();
+        assertThat(knows(log, running)).isTrue();
+    }
+
+    private static void abort(PartitionLog log, long writer) throws IOException {
+        assertThat(flood(log, writer, 1)).isOne();
+        log.appendMarker(new TransactionId(writer, 0), ConfirmedShare.NONE, 0);
     }
 
     private static List<ProducedBatch> series(long id) {

@@ -40,6 +40,9 @@ public final class ProducerLimit {
     /** Open and aborted transactions that a node remembers for each producer that it may have. */
     private static final long TRANSACTIONS = 4;
 
+    /** Writers that a log remembers after their aborts. */
+    private static final int ABORTED_WRITERS = 1_024;
+
     private final int max;
     private final BooleanSupplier abortsOnDisk;
     private final Set<ProducerStates> logs = new LinkedHashSet<>();
@@ -94,6 +97,10 @@ public final class ProducerLimit {
 
     int maxOfOneLog() {
         return (int) Math.min(MAX_IN_SNAPSHOT, max - max / (SHARE_OF_FREE + 1));
+    }
+
+    int maxAbortedWriters() {
+        return Math.min(ABORTED_WRITERS, maxOfOneLog() / 4);
     }
 
     long maxEarlierBatches() {
@@ -173,7 +180,7 @@ public final class ProducerLimit {
     }
 
     private void evictIdle(ProducerStates log, long nowMs, BooleanSupplier needed) {
-        while (needed.getAsBoolean() && log.forgetOldestIfIdle(nowMs)) {
+        while (needed.getAsBoolean() && log.forgetOneIfIdle(nowMs)) {
             evictions.incrementAndGet();
         }
     }

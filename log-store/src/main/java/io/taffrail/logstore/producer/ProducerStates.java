@@ -11,10 +11,12 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -31,6 +33,12 @@ public final class ProducerStates {
 
     private final ProducerStates beneath; // null except in an overlay
     private Map<Long, ProducerState> byId = new LinkedHashMap<>(); // by last offset
+
+    /**
+     * Writers whose last transaction was aborted, oldest first. An abort closes its writer (T2).
+     */
+    private Set<Long> abortedWriters = new LinkedHashSet<>();
+
     private final TransactionStates transactions = new TransactionStates();
     private ProducerLimit limit;
     private int countedOpen; // in the limit
@@ -128,9 +136,14 @@ public final class ProducerStates {
             return;
         }
         if (Markers.isOfTransaction(entry, at)) {
+            int open = transactions.openCount();
             transactions.stored(entry, at);
             countTransactions();
             if (Markers.isMarker(entry, at)) {
+                if (transactions.openCount() < open
+                        && RecordBatchLayout.baseSequence(entry, at) == 0) {
+                    noteAbort(producerId, RecordBatchLayout.producerEpoch(entry, at));
+                }
                 return; // it changes no sequence or epoch (T7)
             }
         }
@@ -147,9 +160,21 @@ public final class ProducerStates {
         }
     }
 
+    /** Keeps only the latest writers that aborted, whose late batches may still arrive. */
+    private synchronized void noteAbort(long writerId, int number) {
+        ProducerState state = byId.get(writerId);
+        if (state != null && state.epoch() == number) {
+            abortedWriters.add(writerId);
+            if (abortedWriters.size() > limit.maxAbortedWriters()) {
+                forgetAbortedWriter();
+            }
+        }
+    }
+
     /** Makes a producer the most recent one. Returns whether it is new and had no reservation. */
     synchronized boolean put(long producerId, ProducerState state) {
         ProducerState before = byId.remove(producerId);
+        abortedWriters.remove(producerId);
         byId.put(producerId, state);
         peakSize = Math.max(peakSize, byId.size());
         limit.count(0, state.earlierBatches() - (before == null ? 0 : before.earlierBatches()));
@@ -292,6 +317,7 @@ public final class ProducerStates {
                 limit.count(-1, -state.earlierBatches());
             }
         }
+        abortedWriters.retainAll(byId.keySet());
         shrink();
         forgetEarlierBatches(
                 state ->
@@ -309,7 +335,18 @@ public final class ProducerStates {
         }
     }
 
-    synchronized boolean forgetOldestIfIdle(long nowMs) {
+    private void forgetAbortedWriter() {
+        long oldest = abortedWriters.iterator().next();
+        abortedWriters.remove(oldest);
+        limit.count(-1, -byId.remove(oldest).earlierBatches());
+    }
+
+    /** Forgets a writer that aborted, or else the oldest producer if it is idle. */
+    synchronized boolean forgetOneIfIdle(long nowMs) {
+        if (!abortedWriters.isEmpty()) {
+            forgetAbortedWriter();
+            return true;
+        }
         return !byId.isEmpty()
                 && byId.values().iterator().next().isIdle(nowMs)
                 && forgetOldest(1) == 1;
@@ -318,9 +355,11 @@ public final class ProducerStates {
     /** Forgets up to {@code count} of the least recent producers, and returns their number. */
     synchronized int forgetOldest(int count) {
         int forgotten = 0;
-        Iterator<ProducerState> each = byId.values().iterator();
+        Iterator<Map.Entry<Long, ProducerState>> each = byId.entrySet().iterator();
         for (; forgotten < count && each.hasNext(); forgotten++) {
-            limit.count(-1, -each.next().earlierBatches());
+            Map.Entry<Long, ProducerState> oldest = each.next();
+            abortedWriters.remove(oldest.getKey());
+            limit.count(-1, -oldest.getValue().earlierBatches());
             each.remove();
         }
         shrink();
@@ -331,6 +370,7 @@ public final class ProducerStates {
     private void shrink() {
         if (byId.size() < peakSize / 4) {
             byId = new LinkedHashMap<>(byId);
+            abortedWriters = new LinkedHashSet<>(abortedWriters);
             peakSize = byId.size();
         }
     }
