@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.logstore.transaction.TransactionStates.MAX_OPEN;
+
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.UndecidedShare;
@@ -13,11 +15,6 @@ import java.util.Optional;
 
 /** Checks of a transaction's batch, before a leader appends it. They need the log's lock. */
 final class TransactionCheck {
-    /**
-     * Maximum number of open transactions in a log. Its leader asks the coordinators about each.
-     */
-    static final int MAX_OPEN = 10_000;
-
     private TransactionCheck() {}
 
     /**

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -172,6 +173,58 @@ class ProducerLimitTest {
 
         assertThat(knows(log, 1)).isTrue();
         assertThat(knows(log, running)).isTrue();
+    }
+
+    @Test
+    void theUseOfProducersIsOneAtTheFirstRefusal() throws IOException {
+        PartitionLog log = open("a", limit);
+        flood(log, 1, 40);
+        assertThat(limit.producerUse(nowMs)).isEqualTo(0.5);
+        flood(log, 41, 200);
+        assertThat(limit.producerUse(nowMs)).isEqualTo(1);
+
+        assertThat(limit.producerUse(nowMs + ProducerLimit.IDLE.toMillis() + 1)).isEqualTo(0.5);
+    }
+
+    @Test
+    void abortsCountAsUseOnlyWhileTheyMustStayInMemory() throws IOException {
+        AtomicBoolean onDisk = new AtomicBoolean();
+        ProducerLimit shared = new ProducerLimit(100, onDisk::get);
+        PartitionLog log = open("a", shared);
+        for (int n = 1; n <= 80; n++) {
+            abort(log, WriterIds.of(1, 0, n));
+        }
+        assertThat(shared.transactionUse()).isEqualTo(1);
+        onDisk.set(true);
+        assertThat(shared.transactionUse()).isZero();
+
+        long writer = WriterIds.of(1, 0, 81);
+        for (int number = 0; number < 80; number++) {
+            assertThat(send(log, List.of(batch(writer, number, 0, "open")))).isOne();
+        }
+
+        assertThat(shared.transactionUse()).isEqualTo(1);
+        assertThat(
+                        ((Rejected) log.appendAsLeader(batch(writer, 80, 0, "a"), 0))
+                                .failure()
+                                .message())
+                .contains("until open ones end");
+    }
+
+    @Test
+    void manyLogsShareTheMemoryForAborts() throws IOException {
+        ProducerLimit shared = new ProducerLimit(100, () -> true);
+        for (int name = 0; name < 12; name++) {
+            open("log" + name, shared);
+        }
+        for (PartitionLog log : logs) {
+            for (int n = 1; n <= 40; n++) {
+                abort(log, WriterIds.of(1, 0, n));
+            }
+        }
+
+        assertThat(logs.stream().mapToInt(log -> log.visibility(0).aborted().size()).sum())
+                .isLessThanOrEqualTo(300);
     }
 
     private static void abort(PartitionLog log, long writer) throws IOException {

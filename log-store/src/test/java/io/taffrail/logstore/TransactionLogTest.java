@@ -8,6 +8,7 @@ import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.transaction.TransactionId;
+import io.taffrail.logstore.transaction.TransactionStates;
 import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Clock;
@@ -357,7 +358,7 @@ class TransactionLogTest {
     @Test
     void aLogRefusesMoreOpenTransactionsThanItsLimit() throws IOException {
         log.reconfigure(LogConfig.DEFAULT);
-        for (int number = 0; number < TransactionCheck.MAX_OPEN; number++) {
+        for (int number = 0; number < TransactionStates.MAX_OPEN; number++) {
             write(WRITER, number, 0, "open");
         }
 

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -170,7 +171,7 @@ public final class ProducerLimit {
      * Spares each log an equal share of half the limit, so that a flood does not empty quiet logs.
      */
     private void evictIdleOfLargeLogs(long nowMs, BooleanSupplier needed) {
-        int spared = max / 2 / logs.size();
+        int spared = spared();
         for (ProducerStates log : logs) {
             if (!needed.getAsBoolean()) {
                 return;
@@ -179,10 +180,50 @@ public final class ProducerLimit {
         }
     }
 
+    private int spared() {
+        return max / 2 / Math.max(1, logCount);
+    }
+
     private void evictIdle(ProducerStates log, long nowMs, BooleanSupplier needed) {
         while (needed.getAsBoolean() && log.forgetOneIfIdle(nowMs)) {
             evictions.incrementAndGet();
         }
+    }
+
+    // Use
+
+    /**
+     * Returns how near the fullest log is to refusing a producer, which it does at 1. Producers
+     * that would give way do not count.
+     */
+    public double producerUse(long nowMs) {
+        long held = 0;
+        int largest = 0;
+        for (ProducerStates log : logs()) {
+            int busy = log.busyProducers(nowMs);
+            largest = Math.max(largest, busy);
+            held += Math.max(busy, Math.min(log.size(), spared()));
+        }
+        return Math.max(
+                (double) largest / maxOfOneLog(), (held + (double) largest / SHARE_OF_FREE) / max);
+    }
+
+    /** Returns how near the fullest log is to refusing a transaction, which it does at 1. */
+    public double transactionUse() {
+        double use =
+                (double) charged(openTransactions.get(), abortedTransactions.get())
+                        / maxTransactions();
+        for (ProducerStates log : logs()) {
+            int open = log.transactions().openCount();
+            long charged = charged(open, log.transactions().aborted().size());
+            use = Math.max(use, (double) open / TransactionStates.MAX_OPEN);
+            use = Math.max(use, (double) charged / maxOfOneLog());
+        }
+        return use;
+    }
+
+    private synchronized List<ProducerStates> logs() {
+        return List.copyOf(logs);
     }
 
     // Transactions

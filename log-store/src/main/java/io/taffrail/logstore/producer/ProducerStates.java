@@ -303,6 +303,18 @@ public final class ProducerStates {
         reserved = 0;
     }
 
+    /** Returns the number of producers that {@link #forgetOneIfIdle} would leave. */
+    synchronized int busyProducers(long nowMs) {
+        int busy = byId.size() - abortedWriters.size();
+        for (Map.Entry<Long, ProducerState> producer : byId.entrySet()) {
+            if (!producer.getValue().isIdle(nowMs)) {
+                break;
+            }
+            busy -= abortedWriters.contains(producer.getKey()) ? 0 : 1;
+        }
+        return busy;
+    }
+
     // Forgetting
 
     /**

@@ -19,6 +19,11 @@ import java.util.Optional;
  * not taken for reads while no transaction is unfinished.
  */
 public final class TransactionStates {
+    /**
+     * Maximum number of open transactions in a log. Its leader asks the coordinators about each.
+     */
+    public static final int MAX_OPEN = 10_000;
+
     /** Number of markers above the high watermark from which the oldest two are merged. */
     static final int MAX_ENDINGS = 1_024;
 
