@@ -4,6 +4,11 @@ package io.taffrail.logstore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.files.NioFileSystem;
+import io.taffrail.logstore.inspect.LogFiles;
+import io.taffrail.logstore.inspect.LogStep;
+import io.taffrail.logstore.inspect.LogTransactions;
+import io.taffrail.logstore.inspect.LogTransactions.Outcome;
+import io.taffrail.logstore.inspect.LogWalk;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
@@ -366,6 +371,33 @@ class TransactionLogTest {
 
         assertThat(((AppendResult.Rejected) result).failure().error())
                 .isEqualTo(LogError.OVERLOADED);
+    }
+
+    @Test
+    void toolsReadTheOutcomesOfALongHistoryInParts() throws IOException {
+        log.reconfigure(LogConfig.DEFAULT);
+        ConfirmedShare first = write(OTHER, 0, 0, "committed after the first part");
+        for (int number = 0; number < 16_400; number++) {
+            write(WRITER, number, 0, "aborted");
+            mark(WRITER, number, ConfirmedShare.NONE);
+        }
+        mark(OTHER, 0, first);
+        write(OTHER, 1, 0, "open");
+        LogFiles files = new LogFiles(new NioFileSystem(), log.directory(), log.partition());
+
+        LogTransactions transactions = LogTransactions.from(files, 0);
+        List<Outcome> outcomes = new ArrayList<>();
+        try (LogWalk walk = new LogWalk(files, 0)) {
+            for (Optional<LogStep> step = walk.next(); step.isPresent(); step = walk.next()) {
+                if (step.get() instanceof LogStep.Entry entry
+                        && !Markers.isMarker(entry.buffer(), entry.at())) {
+                    outcomes.add(transactions.outcomeOf(entry));
+                }
+            }
+        }
+
+        assertThat(outcomes).startsWith(Outcome.COMMITTED).endsWith(Outcome.OPEN);
+        assertThat(outcomes).filteredOn(Outcome.ABORTED::equals).hasSize(16_400);
     }
 
     private PartitionLog openWithFullDisk(String name) throws IOException {

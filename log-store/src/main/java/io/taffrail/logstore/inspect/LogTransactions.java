@@ -2,18 +2,21 @@
 package io.taffrail.logstore.inspect;
 
 import io.taffrail.logstore.inspect.LogStep.Entry;
-import io.taffrail.logstore.transaction.AbortedRanges;
+import io.taffrail.logstore.transaction.AbortScan;
+import io.taffrail.logstore.transaction.OffsetSpan;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.TransactionStates;
-import io.taffrail.logstore.transaction.UndecidedShare;
-import io.taffrail.model.batch.Markers;
 import java.io.IOException;
-import java.util.List;
+import java.io.UncheckedIOException;
 import java.util.Optional;
 
 /** Outcomes of the transactions in a log, as its entries show them. Not thread-safe. */
 public final class LogTransactions {
-    private final TransactionStates states = new TransactionStates();
+    /** Aborted ranges that are in memory at a time. */
+    private static final int MAX_RANGES = 16_384;
+
+    private final LogFiles log;
+    private AbortScan scan;
 
     /** Outcome of a batch. */
     public enum Outcome {
@@ -22,33 +25,49 @@ public final class LogTransactions {
         OPEN
     }
 
-    LogTransactions() {}
+    private LogTransactions(LogFiles log, AbortScan scan) {
+        this.log = log;
+        this.scan = scan;
+    }
 
     /**
-     * Reads the log from {@code offset} to its end. Steps over damage, so a transaction whose
-     * marker is damaged counts as open.
+     * Reads the log from {@code offset} on. Steps over damage, so a transaction whose marker is
+     * damaged counts as open.
      */
     public static LogTransactions from(LogFiles log, long offset) throws IOException {
-        LogTransactions transactions = new LogTransactions();
+        return new LogTransactions(log, scan(log, offset));
+    }
+
+    private static AbortScan scan(LogFiles log, long offset) throws IOException {
+        AbortScan scan = new AbortScan(new OffsetSpan(offset, Long.MAX_VALUE), offset, MAX_RANGES);
         try (LogWalk walk = new LogWalk(log, offset)) {
-            for (Optional<LogStep> step = walk.next(); step.isPresent(); step = walk.next()) {
+            for (Optional<LogStep> step = walk.next();
+                    step.isPresent() && !scan.isComplete();
+                    step = walk.next()) {
                 if (step.get() instanceof Entry entry) {
-                    transactions.add(entry);
+                    scan.add(entry.buffer(), entry.at());
                 }
             }
         }
-        return transactions;
+        return scan;
     }
 
-    void add(Entry entry) {
-        if (Markers.isOfTransaction(entry.buffer(), entry.at())) {
-            states.stored(entry.buffer(), entry.at());
-        }
-    }
-
-    /** Returns the outcome of a transactional batch among the entries that were read. */
+    /**
+     * Returns the outcome of a transactional batch. Ask in the order of the log, because a log with
+     * many aborts is read in parts.
+     *
+     * @throws UncheckedIOException if the next part cannot be read
+     */
     public Outcome outcomeOf(Entry batch) {
-        if (aborted().contains(batch.buffer(), batch.at())) {
+        if (!scan.span().within(0, scan.nextOffset()).contains(batch.endOffset() - 1)) {
+            try {
+                scan = scan(log, batch.baseOffset());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        TransactionStates states = scan.transactions();
+        if (states.aborted().contains(batch.buffer(), batch.at())) {
             return Outcome.ABORTED;
         }
         boolean open =
@@ -56,13 +75,5 @@ public final class LogTransactions {
                         .filter(share -> share.firstOffset() <= batch.baseOffset())
                         .isPresent();
         return open ? Outcome.OPEN : Outcome.COMMITTED;
-    }
-
-    List<UndecidedShare> open() {
-        return states.open();
-    }
-
-    AbortedRanges aborted() {
-        return states.visibility(Long.MAX_VALUE).aborted();
     }
 }

@@ -13,7 +13,9 @@ import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
 import io.taffrail.logstore.recovery.FsyncedEndProof;
+import io.taffrail.logstore.transaction.TransactionStates;
 import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -34,7 +36,8 @@ public final class LogVerifier {
     private final LogFiles log;
     private final List<Finding> findings = new ArrayList<>();
     private final List<SegmentReport> segments = new ArrayList<>();
-    private final LogTransactions transactions = new LogTransactions();
+    private final TransactionStates transactions = new TransactionStates();
+    private long aborted;
     private Optional<Checkpoint> checkpoint = Optional.empty();
     private Optional<LeaderEpochs> epochs = Optional.empty();
     private long knownDurableEndOffset;
@@ -161,7 +164,7 @@ public final class LogVerifier {
             noteGap(entry);
             current.entry(entry);
             if (entry.endOffset() > logStartOffset) { // transactions below it are decided
-                transactions.add(entry);
+                countTransaction(entry);
             }
             expectedOffset = entry.endOffset();
             endOffset = expectedOffset;
@@ -221,6 +224,14 @@ public final class LogVerifier {
         }
     }
 
+    private void countTransaction(Entry entry) {
+        if (Markers.isOfTransaction(entry.buffer(), entry.at())) {
+            transactions.stored(entry.buffer(), entry.at());
+            aborted += transactions.aborted().size();
+            transactions.forgetAbortedBelow(Long.MAX_VALUE);
+        }
+    }
+
     private void noteTransactions() {
         for (UndecidedShare open : transactions.open()) {
             note(
@@ -231,7 +242,6 @@ public final class LogVerifier {
                                     WriterIds.format(open.writerId()),
                                     open.firstOffset()));
         }
-        int aborted = transactions.aborted().size();
         if (aborted > 0) {
             note(
                     directoryName(),
