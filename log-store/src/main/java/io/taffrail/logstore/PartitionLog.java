@@ -70,6 +70,7 @@ public final class PartitionLog implements AutoCloseable {
     private final RecoveryReport recoveryReport;
     private final LogReader reader;
     private final Slices slices;
+    private final Downtime downtime;
     private final GroupCommit groupCommit;
     private final Optional<JournalCopies> copies;
     private final Optional<LogTail> tail;
@@ -188,6 +189,7 @@ public final class PartitionLog implements AutoCloseable {
                         tail,
                         this::copyToJournal);
         this.aborts = new AbortIndex(this, writer);
+        this.downtime = Downtime.before(environment.clock().wallMs(), recovered.segments());
         this.slices = new Slices(environment.clock());
         this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
@@ -457,6 +459,14 @@ public final class PartitionLog implements AutoCloseable {
      */
     public void expireProducers(long nowMs) {
         writer.producers().expire(nowMs);
+    }
+
+    /**
+     * Returns the time at which to judge whether clients have had {@code age} to read a tombstone
+     * or retry a batch. Leaves out the time between the last append and the opening of this log.
+     */
+    public long timeForExpiry(RetentionClock clock, Duration age) {
+        return downtime.leaveOut(clock.nowMs(age), age);
     }
 
     // Transactions

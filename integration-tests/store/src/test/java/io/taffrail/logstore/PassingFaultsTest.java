@@ -5,6 +5,7 @@ import static io.taffrail.logstore.SampleBatches.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.testsupport.Operation;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedClock;
@@ -57,6 +58,31 @@ class PassingFaultsTest {
         try (PartitionLog log = open()) {
             assertThat(log.damage()).isEmpty();
             assertThat(log.logEndOffset()).isEqualTo(1);
+        }
+    }
+
+    @Test
+    void aMonthWithoutTheNodeExpiresNoTombstoneOrProducer() throws IOException {
+        try (PartitionLog log = open()) {
+            log.appendAsLeader(SampleBatches.batch(7, 0, 0, "deleted="), 0);
+        }
+        clock.advance(Duration.ofDays(30));
+        RetentionClock time = new RetentionClock(clock);
+        try (PartitionLog log = open()) {
+            Duration day = Duration.ofDays(1);
+            log.reconfigure(log.config().withCompaction(day));
+            log.advanceHighWatermark(1);
+            log.rollIfTooOld();
+            LogCompactor compactor = new LogCompactor(log, 1 << 10);
+
+            log.expireProducers(log.timeForExpiry(time, ProducerStates.EXPIRY));
+            assertThat(compactor.run(log.timeForExpiry(time, day), 1).tombstonesDropped()).isZero();
+            log.appendAsLeader(SampleBatches.batch(7, 0, 0, "deleted="), 0);
+            assertThat(log.logEndOffset()).as("the end after a retry").isOne();
+
+            clock.advance(day.plusMillis(1));
+            assertThat(log.timeForExpiry(time, day)).isEqualTo(clock.wallMs());
+            assertThat(compactor.run(log.timeForExpiry(time, day), 1).tombstonesDropped()).isOne();
         }
     }
 
