@@ -180,7 +180,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
      * start (P16).
      */
     private void retain(LocalReplica replica, PartitionLog log) throws IOException {
-        log.expireProducers(retentionClock.nowMs(ProducerStates.EXPIRY));
+        log.expireProducers(log.timeForExpiry(retentionClock, ProducerStates.EXPIRY));
         log.rollIfTooOld();
         long nowMs = retentionClock.nowMs(log.config().retentionAge().orElse(Duration.ZERO));
         if (replica.leader().isPresent()) {
@@ -198,7 +198,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
 
     private void compact(LocalReplica replica, PartitionLog log) throws IOException {
         if (log.config().compact()) {
-            long nowMs = retentionClock.nowMs(log.config().deleteRetention());
+            long nowMs = log.timeForExpiry(retentionClock, log.config().deleteRetention());
             try {
                 LogCompactor.Result result =
                         new LogCompactor(log, COMPACTION_MAP_BYTES)
