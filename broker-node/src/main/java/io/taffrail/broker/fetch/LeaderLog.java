@@ -18,6 +18,7 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -228,21 +229,31 @@ final class LeaderLog implements ReadableLog {
 
     private ReadOutcome readDisk(ReadPlan plan, Visibility visible, Encoding encoding) {
         try {
-            for (int attempt = 1; ; attempt++) {
-                try {
-                    return readIntact(plan, visible, encoding);
-                } catch (SliceRevokedException e) {
-                    if (attempt == MAX_ATTEMPTS) {
-                        throw e;
-                    }
-                }
-            }
+            return repeating(visible, view -> readIntact(plan, view, encoding));
         } catch (IOException e) {
             if (ended().isPresent()) {
                 return new ReadOutcome.Failed(ended().get());
             }
             LOG.warn("cannot read {} at offset {}", partition(), plan.fromOffset(), e);
-            return new ReadOutcome.Failed(Failures.unreadable(partition(), plan.fromOffset(), e));
+            return new ReadOutcome.Failed(
+                    forClient(Failures.unreadable(partition(), plan.fromOffset(), e)));
+        }
+    }
+
+    /** Runs a query, and repeats it with a new view if the log changes under it (T14). */
+    private <T> T repeating(Visibility first, Query<T> query) throws IOException {
+        for (int attempt = 1; ; attempt++) {
+            IOException failure;
+            try {
+                return query.in(attempt == 1 ? first : visibleNow());
+            } catch (SliceRevokedException e) {
+                failure = e;
+            } catch (UncheckedIOException e) { // of aborted ranges on disk
+                failure = e.getCause();
+            }
+            if (attempt == MAX_ATTEMPTS || !(failure instanceof SliceRevokedException)) {
+                throw failure;
+            }
         }
     }
 
@@ -311,22 +322,22 @@ final class LeaderLog implements ReadableLog {
         return find(visible -> recordFrom(offset, visible), disk);
     }
 
-    /** Search for a record that may wait for the disk. */
-    private interface Query {
-        Optional<TimedOffset> in(Visibility visible) throws IOException;
+    /** Read or search that may wait for the disk. */
+    private interface Query<T> {
+        T in(Visibility visible) throws IOException;
     }
 
-    private CompletableFuture<Search> find(Query query, Executor disk) {
+    private CompletableFuture<Search> find(Query<Optional<TimedOffset>> query, Executor disk) {
         return CompletableFuture.supplyAsync(() -> search(query), disk);
     }
 
-    private Search search(Query query) {
+    private Search search(Query<Optional<TimedOffset>> query) {
         Optional<Visibility> visible = visibility();
         if (visible.isEmpty()) {
             return new Search.NotYet();
         }
         try {
-            Optional<TimedOffset> found = query.in(visible.get());
+            Optional<TimedOffset> found = repeating(visible.get(), query);
             return found.isPresent()
                     ? new Search.Found(found.get())
                     : new Search.None(visible.get().endOffset());

@@ -16,6 +16,8 @@ import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.logstore.AppendResult;
+import io.taffrail.logstore.LogCompactor;
+import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.Compression;
@@ -23,12 +25,15 @@ import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.testsupport.TestImages;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -94,6 +99,29 @@ class AbortedDeliveryTest {
     private static List<String> texts(Stream<ConsumedRecord> records) {
         return records.map(record -> record.getOffset() + ":" + record.getValue().toStringUtf8())
                 .toList();
+    }
+
+    @Test
+    void aReadStartsAgainIfCompactionRemovesItsAbortedRanges() throws IOException {
+        leader.log().reconfigure(LogConfig.DEFAULT.withSegmentBytes(1_024));
+        append(Compression.NONE, ABORTED, 0, "aborted");
+        mark(ABORTED, ConfirmedShare.NONE);
+        Batches.appendEach(leader, "plain", "x".repeat(900));
+        leader.log().reconfigure(leader.log().config().withCompaction(Duration.ZERO));
+        assertThat(leader.log().visibility(4).aborted().size()).as("ranges in memory").isZero();
+        leader.afterEachRead(
+                () -> {
+                    try {
+                        var unused = new LogCompactor(leader.log(), 1 << 10).run(0, 0);
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                });
+
+        FetchReader reader = fixture.read(openAt("a", 0));
+
+        reader.opened();
+        assertThat(Batches.records(reader.next())).containsExactly("2:plain");
     }
 
     @ParameterizedTest

@@ -17,6 +17,7 @@ import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.files.NioFileSystem;
+import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
@@ -84,7 +85,8 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
                         Clock.SYSTEM,
                         Runnable::run,
                         new DiskReserve(files, parent, Clock.SYSTEM, 0),
-                        LogListener.NONE);
+                        LogListener.NONE,
+                        new ProducerLimit(ProducerLimit.auto(), () -> true));
         try {
             return new FakePartitionLeader(
                     PartitionLog.open(
