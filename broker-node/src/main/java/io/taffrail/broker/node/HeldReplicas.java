@@ -79,7 +79,10 @@ record HeldReplicas(
                         setting.directory().path(),
                         setting.clock(),
                         config.storage().reserveBytes());
-        ProducerLimit producers = new ProducerLimit(config.limits().maxProducers());
+        ProducerLimit producers =
+                new ProducerLimit(
+                        config.limits().maxProducers(),
+                        () -> setting.directory().featureLevel() >= FeatureLevel.ABORTS_ON_DISK);
         Journal journal =
                 new Journal(
                         setting.environment().files(),

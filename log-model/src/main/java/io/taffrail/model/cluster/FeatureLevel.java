@@ -60,6 +60,11 @@ public final class FeatureLevel {
      */
     public static final int WRITER_OWNERS = 4;
 
+    /**
+     * Level from which logs keep older aborted ranges on disk, and not in their snapshots (T14).
+     */
+    public static final int ABORTS_ON_DISK = 4;
+
     /** Highest level that this software supports. */
     public static final int MAX = 4;
 
