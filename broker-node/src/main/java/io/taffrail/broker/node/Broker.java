@@ -97,6 +97,14 @@ public final class Broker implements AutoCloseable {
     }
 
     /** Returns the figures of the consumer groups that this broker coordinates. */
+    double producerUse() {
+        return held.producers().producerUse(setting.clock().wallMs());
+    }
+
+    double transactionUse() {
+        return held.producers().transactionUse();
+    }
+
     GroupFigures groupFigures() {
         return services.groupFigures();
     }

@@ -24,6 +24,8 @@ final class NodeBudgets {
         watch.add(
                 Budget.BROKER_REPLICAS,
                 () -> (double) broker.replicas().counts().all() / limits.broker());
+        watch.add(Budget.PRODUCERS, broker::producerUse);
+        watch.add(Budget.TRANSACTIONS, broker::transactionUse);
         GroupFigures groups = broker.groupFigures();
         watch.add(Budget.GROUPS, () -> groups.use().groups());
         watch.add(Budget.GROUP_MEMBERS, () -> groups.use().members());

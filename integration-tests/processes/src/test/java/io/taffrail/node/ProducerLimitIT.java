@@ -51,6 +51,8 @@ class ProducerLimitIT {
                         .hasMessageContainingAll("RESOURCE_EXHAUSTED", "produce.max.producers");
                 assertThat(node.metric("taffrail_producers "))
                         .isBetween(10_000.0, node.metric("taffrail_producers_limit"));
+                assertThat(node.metric("taffrail_budget_used_ratio{budget=\"producers\"} "))
+                        .isGreaterThan(0.99);
                 assertThat(append(channel, "flooded", 1, 1)).as("a known producer").isPositive();
                 assertThat(append(channel, "quiet", 1, 0)).as("another partition").isZero();
             }
