@@ -227,6 +227,16 @@ class ProducerLimitTest {
                 .isLessThanOrEqualTo(300);
     }
 
+    @Test
+    void writersThatAbortedTakeNoRoomAfterARestart() throws IOException {
+        ProducerLimit onDisk = new ProducerLimit(100, () -> true);
+        PartitionLog log = open("a", onDisk);
+        abort(log, WriterIds.of(1, 0, 1));
+        log.close();
+
+        assertThat(flood(open("a", onDisk), 1, 200)).isEqualTo(80);
+    }
+
     private static void abort(PartitionLog log, long writer) throws IOException {
         assertThat(flood(log, writer, 1)).isOne();
         log.appendMarker(new TransactionId(writer, 0), ConfirmedShare.NONE, 0);

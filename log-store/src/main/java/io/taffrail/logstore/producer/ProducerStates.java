@@ -63,9 +63,16 @@ public final class ProducerStates {
         limit.add(this);
     }
 
-    /** Returns a copy of the states. */
+    /**
+     * Returns a copy of the states for a snapshot. A log with any number of aborts leaves out their
+     * writers, because they would not give way after a restart.
+     */
     synchronized Map<Long, ProducerState> byId() {
-        return new LinkedHashMap<>(byId);
+        Map<Long, ProducerState> copy = new LinkedHashMap<>(byId);
+        if (keepsAbortsOnDisk()) {
+            abortedWriters.forEach(copy::remove);
+        }
+        return copy;
     }
 
     public synchronized int size() {
