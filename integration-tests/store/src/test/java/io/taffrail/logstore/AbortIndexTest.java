@@ -126,6 +126,20 @@ class AbortIndexTest {
     }
 
     @Test
+    void recoveryDoesNotBelieveADamagedMarker() throws IOException {
+        AbortHistory history = history(LARGE, 2);
+        history.log.checkpoint();
+        int marker = entryAt(history.log, 0).limit();
+        history.disk.flipBit(history.files(".log").get(0), marker + 85, 1); // its count
+        history.disk.processCrash();
+
+        history.open();
+
+        history.check();
+        assertThat(history.log.damage()).isNotEmpty();
+    }
+
+    @Test
     void transactionsContinueWhileTheFilesCannotBeWritten() throws IOException {
         AbortHistory history = history(SMALL, 0);
         history.disk.refuseDescriptors(path -> path.toString().endsWith(AbortFile.SUFFIX));
