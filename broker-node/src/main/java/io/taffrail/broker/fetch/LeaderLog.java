@@ -39,6 +39,8 @@ final class LeaderLog implements ReadableLog {
      */
     private static final int MAX_ATTEMPTS = 3;
 
+    private static final int COUNTED_BYTES_AT_ONCE = 64 << 10;
+
     private final PartitionLeader leader;
     private final boolean committedOnly;
 
@@ -320,6 +322,38 @@ final class LeaderLog implements ReadableLog {
     @Override
     public CompletableFuture<Search> findByOffset(long offset, Executor disk) {
         return find(visible -> recordFrom(offset, visible), disk);
+    }
+
+    @Override
+    public CompletableFuture<Start> findLastRecords(long count, long endOffset, Executor disk) {
+        return CompletableFuture.supplyAsync(
+                () ->
+                        visibility()
+                                .map(visible -> lastRecords(count, endOffset, visible))
+                                .orElseGet(Start.NotYet::new),
+                disk);
+    }
+
+    private Start lastRecords(long count, long endOffset, Visibility visible) {
+        LastRecords search =
+                new LastRecords(partition(), visible.aborted(), from -> entriesFrom(from, visible));
+        long end = Math.min(endOffset, visible.endOffset());
+        try {
+            return new Start.At(search.find(logStartOffset(), end, count));
+        } catch (IOException e) {
+            return new Start.Refused(
+                    ended().orElseGet(() -> Failures.unreadable(partition(), end, e)));
+        }
+    }
+
+    private Optional<ByteBuffer> entriesFrom(long offset, Visibility visible) throws IOException {
+        if (leader.read(offset, visible.endOffset(), COUNTED_BYTES_AT_ONCE)
+                instanceof LogSlice slice) {
+            try (slice) {
+                return Optional.of(slice.copy());
+            }
+        }
+        return Optional.empty();
     }
 
     /** Read or search that may wait for the disk. */

@@ -6,6 +6,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.api.v1.RecordsBefore;
 import io.taffrail.broker.fetch.ReadableLog.Search;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.model.LogFailure;
@@ -49,10 +50,16 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
                     throw RefusedException.invalidArgument("highest_timestamp", "must be true");
                 }
             }
+            case RECORDS_BEFORE -> {
+                RequestFields.requireNotNegative(
+                        "records_before.offset", asked.getRecordsBefore().getOffset());
+                RequestFields.requireNotNegative(
+                        "records_before.count", asked.getRecordsBefore().getCount());
+            }
             case AT_NOT_SET ->
                     throw RefusedException.invalidArgument(
                             "at",
-                            "must be an anchor, a timestamp, an offset, an epoch or highest_timestamp");
+                            "must be an anchor, a timestamp, an offset, an epoch, highest_timestamp or records_before");
         }
     }
 
@@ -62,7 +69,10 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
     }
 
     boolean readsDisk() {
-        return asked.hasTimestampMs() || asked.hasOffset() || asked.hasHighestTimestamp();
+        return asked.hasTimestampMs()
+                || asked.hasOffset()
+                || asked.hasHighestTimestamp()
+                || asked.hasRecordsBefore();
     }
 
     /** Answers a query that does not {@linkplain #readsDisk read the disk}. */
@@ -76,7 +86,14 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
         Start found =
                 asked.getAnchor() == Anchor.ANCHOR_EARLIEST
                         ? Start.earliest(log)
-                        : Start.beforeLatest(log, 0);
+                        : Start.latest(log);
+        return answerStart(log, found);
+    }
+
+    private OffsetResult answerStart(ReadableLog log, Start found) {
+        if (found instanceof Start.Refused refused) {
+            return failed(log, refused.failure());
+        }
         return found instanceof Start.At at
                 ? result(log).setPosition(Places.before(log, at.offset())).build()
                 : failed(log, Failures.highWatermarkUnknown(log));
@@ -98,6 +115,11 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
     CompletableFuture<OffsetResult> findRecord(ReadableLog log, Executor disk) {
         if (log.ended().isPresent()) {
             return CompletableFuture.completedFuture(failed(log, log.ended().get()));
+        }
+        if (asked.hasRecordsBefore()) {
+            RecordsBefore last = asked.getRecordsBefore();
+            return log.findLastRecords(last.getCount(), last.getOffset(), disk)
+                    .thenApply(found -> answerStart(log, found));
         }
         return search(log, disk).thenApply(search -> answer(log, search));
     }

@@ -150,6 +150,9 @@ interface ReadableLog {
     /** Finds the first visible record at {@code offset} or a later one. */
     CompletableFuture<Search> findByOffset(long offset, Executor disk);
 
+    /** Finds the start of the last {@code count} visible records before {@code endOffset}. */
+    CompletableFuture<Start> findLastRecords(long count, long endOffset, Executor disk);
+
     /** Result of looking for a record. */
     sealed interface Search {
         record Found(TimedOffset record) implements Search {}

@@ -21,7 +21,7 @@ sealed interface Start {
     /** The log does not contain the start point. */
     record Refused(LogFailure failure) implements Start {}
 
-    /** Looks for a start point. Only a time needs {@code disk}; other results are known at once. */
+    /** Looks for a start point. Only a time and the last records need {@code disk}. */
     static CompletableFuture<Start> find(ReadableLog log, StartPoint point, Executor disk) {
         if (point instanceof StartPoint.AtTime time) {
             return log.findByTime(time.timestampMs(), disk).thenApply(Start::of);
@@ -29,23 +29,24 @@ sealed interface Start {
         if (point instanceof StartPoint.AtOffset at) {
             return CompletableFuture.completedFuture(log.startAt(at));
         }
-        return CompletableFuture.completedFuture(
-                point instanceof StartPoint.BeforeLatest before
-                        ? beforeLatest(log, before.records())
-                        : earliest(log));
+        if (point instanceof StartPoint.BeforeLatest before) {
+            return before.records() == 0
+                    ? CompletableFuture.completedFuture(latest(log))
+                    : log.findLastRecords(before.records(), Long.MAX_VALUE, disk);
+        }
+        return CompletableFuture.completedFuture(earliest(log));
     }
 
     static Start earliest(ReadableLog log) {
         return new At(log.logStartOffset());
     }
 
-    static Start beforeLatest(ReadableLog log, long records) {
+    static Start latest(ReadableLog log) {
         OptionalLong end = log.visibleEnd();
         if (end.isEmpty()) {
             return new NotYet();
         }
-        long wanted = end.getAsLong() - records; // neither is negative
-        return new At(Math.max(wanted, log.logStartOffset()));
+        return new At(Math.max(end.getAsLong(), log.logStartOffset()));
     }
 
     private static Start of(Search search) {

@@ -23,7 +23,7 @@ sealed interface StartPoint {
     /** The log start offset. */
     record Earliest() implements StartPoint {}
 
-    /** An offset {@code records} below the end of what the client may read. */
+    /** The start of the last {@code records} that the client may read. */
     record BeforeLatest(long records) implements StartPoint {}
 
     static StartPoint earliest() {

@@ -29,6 +29,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -99,6 +100,34 @@ class AbortedDeliveryTest {
     private static List<String> texts(Stream<ConsumedRecord> records) {
         return records.map(record -> record.getOffset() + ":" + record.getValue().toStringUtf8())
                 .toList();
+    }
+
+    private List<String> last(int count) {
+        ReadRequest.Builder request = ReadRequest.newBuilder().setTopic("a");
+        request.getStartBuilder().setLastRecords(count);
+        return texts(fixture.blocking().read(request.build()).getRecordsList().stream());
+    }
+
+    @Test
+    void theLastRecordsAreThoseThatAReaderGets() throws IOException {
+        write(Compression.GZIP);
+
+        for (int count = 0; count <= STABLE_OFFSET + 1; count++) {
+            assertThat(last(count))
+                    .isEqualTo(
+                            VISIBLE.subList(Math.max(0, VISIBLE.size() - count), VISIBLE.size()));
+        }
+    }
+
+    @Test
+    void eachOffsetBeyondTheCountedRecordsStandsForOne() throws IOException {
+        String[] values = new String[LastRecords.MAX_RECORDS + 5];
+        Arrays.fill(values, "v");
+        append(Compression.NONE, COMMITTED, 0, values);
+        mark(COMMITTED, new ConfirmedShare(values.length, values.length - 1, 1));
+        append(Compression.NONE, OPEN, 0, "open");
+
+        assertThat(last(LastRecords.MAX_RECORDS + 2)).startsWith("3:v");
     }
 
     @Test
