@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.consume;
 
+import io.grpc.Status;
 import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.api.v1.RecordsBefore;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicPartition;
@@ -20,6 +23,8 @@ import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 
 /** Search for the offsets between which a reader without a group reads. For any thread. */
 final class ReaderStarts {
@@ -50,40 +55,99 @@ final class ReaderStarts {
 
     /**
      * Asks the leaders. Fails with a {@link io.grpc.StatusRuntimeException} if one cannot answer.
-     * The ends are found first: a search by time that finds nothing starts there, and must not skip
-     * a record that arrives in between.
+     * The ends are the high watermarks, because acknowledged records may follow an open
+     * transaction.
      */
     CompletableFuture<Range> find() {
-        return ask(terms.untilEnd() ? partitions : unplaced, at(Anchor.ANCHOR_LATEST))
-                .thenCompose(latest -> lookUpStarts().thenApply(found -> range(found, latest)));
+        return ask(
+                        terms.untilEnd() ? partitions : List.of(),
+                        Isolation.ISOLATION_READ_UNCOMMITTED,
+                        each -> at(Anchor.ANCHOR_LATEST))
+                .thenCompose(ends -> findStarts(ends).thenApply(found -> range(found, ends)));
     }
 
-    private CompletableFuture<Map<Integer, LogPosition>> lookUpStarts() {
+    /**
+     * Finds the latest readable offsets first. A search by time that finds nothing starts there,
+     * and must not skip a record that becomes readable in between.
+     */
+    private CompletableFuture<Map<Integer, LogPosition>> findStarts(
+            Map<Integer, LogPosition> ends) {
         StartPosition start = terms.start();
-        if (start.hasTimestampMs()) {
-            return ask(unplaced, OffsetQuery.newBuilder().setTimestampMs(start.getTimestampMs()));
+        if (start.getAnchor() == Anchor.ANCHOR_EARLIEST) {
+            return askUnplaced(each -> at(Anchor.ANCHOR_EARLIEST));
         }
-        boolean needsEarliest =
-                start.hasLastRecords() || start.getAnchor() == Anchor.ANCHOR_EARLIEST;
-        return ask(needsEarliest ? unplaced : List.of(), at(Anchor.ANCHOR_EARLIEST));
+        CompletableFuture<Map<Integer, LogPosition>> readable =
+                askUnplaced(each -> at(Anchor.ANCHOR_LATEST));
+        if (start.hasLastRecords()) {
+            return readable.thenCompose(
+                    latest -> findLastRecords(terms.untilEnd() ? ends : latest));
+        }
+        return start.hasTimestampMs() ? readable.thenCompose(this::findTime) : readable;
     }
 
-    private Range range(Map<Integer, LogPosition> found, Map<Integer, LogPosition> latest) {
+    private CompletableFuture<Map<Integer, LogPosition>> findTime(
+            Map<Integer, LogPosition> latest) {
+        return askUnplaced(
+                        each ->
+                                OffsetQuery.newBuilder()
+                                        .setTimestampMs(terms.start().getTimestampMs()))
+                .thenApply(
+                        found -> forUnplaced(each -> found.getOrDefault(each, latest.get(each))));
+    }
+
+    private CompletableFuture<Map<Integer, LogPosition>> findLastRecords(
+            Map<Integer, LogPosition> ends) {
+        return askUnplaced(each -> recordsBefore(ends.get(each)))
+                .exceptionallyCompose(
+                        thrown ->
+                                Status.fromThrowable(thrown).getCode()
+                                                == Status.Code.INVALID_ARGUMENT
+                                        ? findLastOffsets(ends)
+                                        : CompletableFuture.failedFuture(thrown));
+    }
+
+    private OffsetQuery.Builder recordsBefore(LogPosition end) {
+        return OffsetQuery.newBuilder()
+                .setRecordsBefore(
+                        RecordsBefore.newBuilder()
+                                .setOffset(end.offset())
+                                .setCount(terms.start().getLastRecords()));
+    }
+
+    /** Counts offsets, because a leader of an earlier version cannot count records. */
+    private CompletableFuture<Map<Integer, LogPosition>> findLastOffsets(
+            Map<Integer, LogPosition> ends) {
+        return askUnplaced(each -> at(Anchor.ANCHOR_EARLIEST))
+                .thenApply(
+                        earliest ->
+                                forUnplaced(
+                                        each -> offsetsBefore(ends.get(each), earliest.get(each))));
+    }
+
+    private LogPosition offsetsBefore(LogPosition end, LogPosition earliest) {
+        long back = end.offset() - terms.start().getLastRecords();
+        return back > earliest.offset() ? new LogPosition(back, OptionalInt.empty()) : earliest;
+    }
+
+    private Map<Integer, LogPosition> forUnplaced(Function<Integer, LogPosition> position) {
+        return unplaced.stream().collect(Collectors.toMap(each -> each, position));
+    }
+
+    private Range range(Map<Integer, LogPosition> found, Map<Integer, LogPosition> highWatermarks) {
         List<GrantedPosition> starts = new ArrayList<>();
         Map<TopicPartition, Long> ends = new HashMap<>();
         for (int number : partitions) {
             TopicPartition partition =
                     new TopicPartition(terms.topic(), topic.topic().topicId(), number);
-            starts.add(new GrantedPosition(partition, 0, start(number, found, latest)));
+            starts.add(new GrantedPosition(partition, 0, start(number, found)));
             if (terms.untilEnd()) {
-                ends.put(partition, latest.get(number).offset());
+                ends.put(partition, highWatermarks.get(number).offset());
             }
         }
         return new Range(starts, ends);
     }
 
-    private LogPosition start(
-            int partition, Map<Integer, LogPosition> found, Map<Integer, LogPosition> latest) {
+    private LogPosition start(int partition, Map<Integer, LogPosition> found) {
         StartPosition start = terms.start();
         if (terms.positions().containsKey(partition)) {
             return terms.positions().get(partition);
@@ -91,25 +155,33 @@ final class ReaderStarts {
         if (start.hasPosition()) {
             return GroupPositionTranslator.toModel(start.getPosition());
         }
-        LogPosition first = found.getOrDefault(partition, latest.get(partition));
-        long back = latest.get(partition).offset() - start.getLastRecords();
-        return start.hasLastRecords() && back > first.offset()
-                ? new LogPosition(back, OptionalInt.empty())
-                : first;
+        return found.get(partition);
     }
 
     private static OffsetQuery.Builder at(Anchor anchor) {
         return OffsetQuery.newBuilder().setAnchor(anchor);
     }
 
+    private CompletableFuture<Map<Integer, LogPosition>> askUnplaced(
+            IntFunction<OffsetQuery.Builder> query) {
+        return ask(unplaced, Isolation.ISOLATION_UNSPECIFIED, query);
+    }
+
     private CompletableFuture<Map<Integer, LogPosition>> ask(
-            List<Integer> asked, OffsetQuery.Builder query) {
+            List<Integer> asked, Isolation isolation, IntFunction<OffsetQuery.Builder> query) {
         if (asked.isEmpty()) {
             return CompletableFuture.completedFuture(Map.of());
         }
-        query.setTopic(terms.topic()).setTopicId(topic.topic().topicId().toString());
-        ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
-        asked.forEach(partition -> request.addQueries(query.setPartition(partition).build()));
+        String topicId = topic.topic().topicId().toString();
+        ListOffsetsRequest.Builder request =
+                ListOffsetsRequest.newBuilder().setIsolation(isolation);
+        for (int partition : asked) {
+            request.addQueries(
+                    query.apply(partition)
+                            .setTopic(terms.topic())
+                            .setTopicId(topicId)
+                            .setPartition(partition));
+        }
         return listOffsets.apply(request.build()).thenApply(ReaderStarts::positions);
     }
 
