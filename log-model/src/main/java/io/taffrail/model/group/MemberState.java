@@ -161,6 +161,20 @@ public final class MemberState {
     }
 
     /**
+     * Stops processing the partitions with delivered records that are not processed, as {@link
+     * #finishAll} does. Returns their processed positions.
+     */
+    public List<GrantedPosition> finishUnprocessed() {
+        List<GrantedPosition> positions =
+                holdings.values().stream()
+                        .filter(holding -> !holding.isFinished())
+                        .flatMap(holding -> holding.processed().stream())
+                        .toList();
+        positions.forEach(this::finishAt);
+        return positions;
+    }
+
+    /**
      * Counts offsets without records as processed, if all delivered records are. Never moves back.
      *
      * @param to position of the reader; the log has no record between the delivered ones and it
