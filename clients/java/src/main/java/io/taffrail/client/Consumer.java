@@ -86,13 +86,14 @@ public interface Consumer extends AutoCloseable {
 
     /**
      * Returns the partition's high watermark as of the last response from a broker, or empty before
-     * the first one. {@link #poll} returns only records below it.
+     * the first one. {@link #poll} returns only records below it. While a transaction is open, this
+     * is its first offset, so use {@link #endOffsets} to read to the end.
      */
     OptionalLong highWatermark(PartitionRef partition);
 
     /**
      * Asks the brokers for the current high watermarks of partitions. All committed records are
-     * below them.
+     * below them. A reader reaches them when the transactions that are open now have ended.
      *
      * @throws TaffrailException if the offset of a partition cannot be found
      */

@@ -99,7 +99,8 @@ public interface GroupConsumer extends AutoCloseable {
      * but the committed position stays. To move it back, reset the group.
      *
      * @throws TaffrailException if the offset of {@code start} cannot be found
-     * @throws IllegalStateException if the partition is not assigned to this member
+     * @throws IllegalStateException if the partition is not assigned to this member, or if the
+     *     consumer has a {@link TransactionalProducer}, whose {@code abort} returns records again
      */
     void seek(PartitionRef partition, StartFrom start);
 

@@ -54,8 +54,8 @@ public sealed interface StartFrom {
     }
 
     /**
-     * Returns a start {@code count} offsets before {@link #latest}, but not before {@link
-     * #earliest}.
+     * Returns a start {@code count} records before {@link #latest}, but not before {@link
+     * #earliest}. A group counts offsets instead, also those without a record.
      */
     static StartFrom lastRecords(long count) {
         return new LastRecords(count);

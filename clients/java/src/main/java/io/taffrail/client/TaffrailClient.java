@@ -107,7 +107,7 @@ public final class TaffrailClient implements AutoCloseable {
      * Creates a producer whose transactions also commit what a consumer has polled.
      *
      * @param consumer consumer from {@link #newGroupConsumer} without automatic commits. Its own
-     *     methods no longer commit.
+     *     methods no longer commit or seek.
      */
     public TransactionalProducer newTransactionalProducer(
             GroupConsumer consumer, TransactionSettings settings) {

@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
  *         }
  *         producer.commit();
  *     } catch (TaffrailException e) {
- *         if (!e.is(LogError.TRANSACTION_ABORTED)) {
+ *         if (!e.is(LogError.TRANSACTION_ABORTED) && !e.maybeStored()) {
  *             throw e;
  *         }
- *         producer.abort(); // the consumer returns the records again
+ *         producer.abort(); // the consumer returns the uncommitted records again
  *     }
  * }
  * }</pre>
@@ -31,11 +31,24 @@ import java.util.concurrent.CompletableFuture;
 public interface TransactionalProducer extends AutoCloseable {
 
     /**
+     * Takes {@link TransactionSettings#name} now, and not with the first record or commit. Earlier
+     * instances commit nothing afterwards. Call it before you read your state up to {@link
+     * Consumer#endOffsets}, which then has all their commits.
+     *
+     * @throws TaffrailException if no writer can be opened. The call may be repeated.
+     * @throws IllegalStateException if the producer has no name
+     */
+    default void fence() {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot fence");
+    }
+
+    /**
      * Adds a record to the transaction. Blocks while the producer's buffer is full. If the record
      * cannot be stored, the commit fails. Do not change its arrays before the commit.
      *
-     * @throws TaffrailException if no writer can be opened, with PRODUCER_FENCED because another
-     *     instance has taken {@link TransactionSettings#name}
+     * @throws TaffrailException if no writer can be opened: with TRANSACTION_ABORTED if another
+     *     attempt may succeed, or with PRODUCER_FENCED because another instance has taken {@link
+     *     TransactionSettings#name}
      */
     void send(ProducerRecord record);
 
@@ -57,7 +70,8 @@ public interface TransactionalProducer extends AutoCloseable {
 
     /**
      * Waits for the commits in progress, and discards the records that are not committed. The
-     * consumer releases its partitions, and continues at the group's positions.
+     * consumer releases the partitions of its uncommitted records, and continues them at the
+     * group's positions. Until each has had a commit, a poll returns records of only one partition.
      */
     void abort();
 

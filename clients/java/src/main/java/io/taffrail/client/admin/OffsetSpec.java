@@ -8,9 +8,20 @@ public sealed interface OffsetSpec {
         return new Earliest();
     }
 
-    /** Returns a request for the high watermark, below which all records are committed. */
+    /**
+     * Returns a request for the high watermark, below which all records are committed. A reader
+     * reaches it when the transactions below it have ended.
+     */
     static OffsetSpec latest() {
         return new Latest();
+    }
+
+    /**
+     * Returns a request for the end of what can be read now: the start of the oldest open
+     * transaction, or else the high watermark. A search by time ends there.
+     */
+    static OffsetSpec stable() {
+        return new Stable();
     }
 
     /**
@@ -26,6 +37,9 @@ public sealed interface OffsetSpec {
 
     /** Request that {@link #latest} returns. */
     record Latest() implements OffsetSpec {}
+
+    /** Request that {@link #stable} returns. */
+    record Stable() implements OffsetSpec {}
 
     /** Request that {@link #timestampMs} returns. */
     record AtTimestamp(long timestampMs) implements OffsetSpec {}

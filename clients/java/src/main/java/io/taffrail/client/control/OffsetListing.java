@@ -2,6 +2,7 @@
 package io.taffrail.client.control;
 
 import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -43,6 +44,29 @@ final class OffsetListing {
 
     static CompletableFuture<Map<PartitionRef, ListedOffset>> ask(
             Connection connection, Map<PartitionRef, OffsetSpec> specs) {
+        Map<PartitionRef, OffsetSpec> latest = new LinkedHashMap<>();
+        Map<PartitionRef, OffsetSpec> others = new LinkedHashMap<>();
+        specs.forEach(
+                (partition, spec) ->
+                        (spec instanceof OffsetSpec.Latest ? latest : others).put(partition, spec));
+        if (latest.isEmpty() || others.isEmpty()) {
+            return askTogether(connection, specs);
+        }
+        List<PartitionRef> order = List.copyOf(specs.keySet());
+        return askTogether(connection, latest)
+                .thenCombine(
+                        askTogether(connection, others),
+                        (ends, rest) -> {
+                            Map<PartitionRef, ListedOffset> all = new LinkedHashMap<>();
+                            order.forEach(
+                                    each -> all.put(each, ends.getOrDefault(each, rest.get(each))));
+                            return all;
+                        });
+    }
+
+    /** Lists only high watermarks, or none, because a request has one isolation. */
+    private static CompletableFuture<Map<PartitionRef, ListedOffset>> askTogether(
+            Connection connection, Map<PartitionRef, OffsetSpec> specs) {
         OffsetListing listing = new OffsetListing(connection);
         specs.keySet().forEach(partition -> listing.found.put(partition, null));
         listing.ask(specs);
@@ -51,6 +75,9 @@ final class OffsetListing {
 
     private void ask(Map<PartitionRef, OffsetSpec> specs) {
         ListOffsetsRequest.Builder request = ListOffsetsRequest.newBuilder();
+        if (specs.containsValue(OffsetSpec.latest())) {
+            request.setIsolation(Isolation.ISOLATION_READ_UNCOMMITTED);
+        }
         specs.forEach((partition, spec) -> request.addQueries(query(partition, spec)));
         var unused =
                 UnaryCall.ask(

@@ -95,18 +95,22 @@ public final class StreamingConsumer implements Consumer {
 
     @Override
     public List<ConsumerRecord> poll(Duration timeout) {
-        return poll(timeout, settings.maxPollRecords());
+        return poll(timeout, settings.maxPollRecords(), false);
     }
 
-    /** Polls with another limit than {@link ConsumerSettings#maxPollRecords}. */
-    public List<ConsumerRecord> poll(Duration timeout, int maxRecords) {
+    /**
+     * Polls with another limit than {@link ConsumerSettings#maxPollRecords}.
+     *
+     * @param onePartition whether all records must be from the same partition
+     */
+    public List<ConsumerRecord> poll(Duration timeout, int maxRecords, boolean onePartition) {
         synchronized (polling) {
             long deadlineNanos = System.nanoTime() + Waits.nanos(timeout);
             List<ConsumerRecord> records = new ArrayList<>();
             while (true) {
                 session.throwFailure();
                 Waits.requireNotInterrupted();
-                takeRecords(records, maxRecords);
+                takeRecords(records, maxRecords, onePartition);
                 session.sendGrants();
                 if (!records.isEmpty() || !session.awaitRecords(deadlineNanos)) {
                     return records;
@@ -116,8 +120,8 @@ public final class StreamingConsumer implements Consumer {
     }
 
     /** Takes records from the partitions in turn, at most one chunk from each. */
-    private void takeRecords(List<ConsumerRecord> records, int maxRecords) {
-        while (records.size() < maxRecords) {
+    private void takeRecords(List<ConsumerRecord> records, int maxRecords, boolean onePartition) {
+        while (records.size() < maxRecords && (records.isEmpty() || !onePartition)) {
             FetchSession.Loan loan = session.lend();
             if (loan == null) {
                 return;

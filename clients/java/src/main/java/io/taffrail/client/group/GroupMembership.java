@@ -371,6 +371,14 @@ final class GroupMembership {
         releaseFinished();
     }
 
+    /** Releases only the partitions with unprocessed records, and returns their positions. */
+    synchronized List<GrantedPosition> releaseUnprocessed() {
+        List<GrantedPosition> positions = state.finishUnprocessed();
+        lookAgain();
+        releaseFinished();
+        return positions;
+    }
+
     /** Releases the revoked partitions whose records are processed. */
     private void releaseFinished() {
         if (!joined || leaving) {

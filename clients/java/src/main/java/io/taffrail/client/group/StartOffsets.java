@@ -28,19 +28,20 @@ final class StartOffsets {
             return at;
         }
         if (start instanceof StartFrom.AtTimestamp time) {
+            ListedOffset end = ask(OffsetSpec.stable()); // first, so that no new record is skipped
             ListedOffset found = ask(OffsetSpec.timestampMs(time.timestampMs()));
-            return found.offset().isPresent() ? start(found) : start(ask(OffsetSpec.latest()));
+            return start(found.offset().isPresent() ? found : end);
         }
         if (start instanceof StartFrom.LastRecords last) {
             long earliest = ask(OffsetSpec.earliest()).offset().orElseThrow();
-            long latest = ask(OffsetSpec.latest()).offset().orElseThrow();
+            long latest = ask(OffsetSpec.stable()).offset().orElseThrow();
             return (StartFrom.AtOffset) StartFrom.offset(Math.max(earliest, latest - last.count()));
         }
         return start(
                 ask(
                         start instanceof StartFrom.Earliest
                                 ? OffsetSpec.earliest()
-                                : OffsetSpec.latest()));
+                                : OffsetSpec.stable()));
     }
 
     private ListedOffset ask(OffsetSpec spec) {

@@ -207,7 +207,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     /** Reads with the consumer of {@code client.fetch}. Handles failures that will pass. */
     private List<ConsumerRecord> read(Duration timeout, int maxRecords) {
         try {
-            return reader.poll(timeout, maxRecords);
+            return reader.poll(timeout, maxRecords, repeatsAbortedInput());
         } catch (TaffrailException e) {
             if (e.is(LogError.UNKNOWN_TOPIC)) {
                 pauseUnknownTopics();
@@ -216,6 +216,21 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             }
             return List.of();
         }
+    }
+
+    /**
+     * Returns whether a poll must not mix partitions. Otherwise an input that always fails would
+     * abort the records of the others each time.
+     */
+    private synchronized boolean repeatsAbortedInput() {
+        for (GrantedPosition aborted :
+                transactions.map(TransactionInput::aborted).orElse(List.of())) {
+            GrantedPosition start = read.get(ref(aborted));
+            if (start != null && start.position().offset() <= aborted.position().offset()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**
@@ -324,7 +339,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         requireMember();
         if (transactions.isPresent()) {
             throw new IllegalStateException(
-                    "this consumer's records are committed by its transactional producer");
+                    "this consumer's records are committed by its transactional producer, so it"
+                            + " cannot commit or seek; abort the transaction to get them again");
         }
     }
 
@@ -485,7 +501,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public void seek(PartitionRef partition, StartFrom start) {
-        requireMember();
+        requireOwnCommits(); // the records before the new position count as processed (T6)
         GrantedPosition grant = requireAssigned(partition);
         StartFrom.AtOffset target = new StartOffsets(admin, partition).find(start);
         synchronized (this) {

@@ -5,11 +5,13 @@ import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.GrantedPosition;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Records that a group consumer has returned since the last transaction (T6). Thread-safe. */
 public final class TransactionInput {
@@ -20,6 +22,8 @@ public final class TransactionInput {
     private final Map<Grant, Span> polled = new LinkedHashMap<>();
 
     private final Map<TopicPartition, GrantedPosition> taken = new HashMap<>();
+
+    private final Map<TopicPartition, GrantedPosition> aborted = new ConcurrentHashMap<>();
 
     private record Grant(TopicPartition partition, long number) {}
 
@@ -72,15 +76,24 @@ public final class TransactionInput {
     /** Called after the commit. Only now may the member release these records' partitions. */
     public void committed(List<Span> spans) {
         for (Span span : spans) {
+            aborted.remove(span.to.partition());
             membership.committed(span.to);
             membership.processed(span.to);
         }
     }
 
-    /** Makes the consumer continue at the group's positions, under new grants. */
+    /**
+     * Makes partitions with uncommitted records continue at the group's positions, under new
+     * grants.
+     */
     public void rewind() {
         var unused = take();
-        membership.releaseAll();
+        membership.releaseUnprocessed().forEach(from -> aborted.put(from.partition(), from));
+    }
+
+    /** Returns the positions to which partitions went back that have had no commit since. */
+    Collection<GrantedPosition> aborted() {
+        return aborted.values();
     }
 
     public Optional<String> memberId() {

@@ -41,6 +41,11 @@ public final class TracedTransactionalProducer implements TransactionalProducer 
     }
 
     @Override
+    public void fence() {
+        producer.fence();
+    }
+
+    @Override
     public synchronized void send(ProducerRecord record) {
         Span span = spans.start(record);
         try {

@@ -28,6 +28,7 @@ public final class ReopeningProducer implements TransactionalProducer {
     private Optional<TaffrailException> failure = Optional.empty();
 
     private long lastWriterId;
+    private String memberId = ""; // with which the session was opened
     private boolean closed;
 
     /**
@@ -47,6 +48,16 @@ public final class ReopeningProducer implements TransactionalProducer {
     }
 
     @Override
+    public synchronized void fence() {
+        requireOpen();
+        if (settings.name().isEmpty()) {
+            throw new IllegalStateException(
+                    "fence needs a producer with a name; see TransactionSettings.withName");
+        }
+        ensureSession();
+    }
+
+    @Override
     public synchronized void send(ProducerRecord record) {
         requireOpen();
         session().send(record);
@@ -60,7 +71,9 @@ public final class ReopeningProducer implements TransactionalProducer {
     @Override
     public synchronized CompletableFuture<Void> commitAsync() {
         requireOpen();
+        boolean lacksName = !settings.name().isEmpty() && lastWriterId == 0;
         if (session == null
+                && !lacksName
                 && failure.isEmpty()
                 && input.filter(TransactionInput::hasPolled).isEmpty()) {
             return CompletableFuture.completedFuture(null); // the member may have no id yet
@@ -76,29 +89,36 @@ public final class ReopeningProducer implements TransactionalProducer {
         if (failure.isPresent()) {
             throw failure.get();
         }
-        if (session == null) {
-            OpenWriterRequest request =
-                    OpenWriterRequest.newBuilder()
-                            .setGroupId(groupId)
-                            .setName(settings.name())
-                            .setReplaces(lastWriterId)
-                            .setMemberId(input.flatMap(TransactionInput::memberId).orElse(""))
-                            .setTimeoutMs((int) settings.timeout().toMillis())
-                            .build();
-            WriterCalls writer = open(request);
-            lastWriterId = writer.id();
-            session = new WriterSession(writer, connection, settings.sending());
+        try {
+            ensureSession();
+            return session;
+        } catch (TaffrailException e) {
+            failure = Optional.of(e.retriable() ? WriterCalls.notCommitted(e) : e);
+            throw failure.get();
         }
-        return session;
     }
 
-    private WriterCalls open(OpenWriterRequest request) {
-        try {
-            return WriterCalls.open(connection, request);
-        } catch (TaffrailException e) {
-            failure = Optional.of(e);
-            throw e;
+    /** Also replaces an unused writer that was opened before its member had joined. */
+    private void ensureSession() {
+        if (session != null && session.isUsed()) {
+            return;
         }
+        String member = input.flatMap(TransactionInput::memberId).orElse("");
+        if (session != null && member.equals(memberId)) {
+            return;
+        }
+        OpenWriterRequest request =
+                OpenWriterRequest.newBuilder()
+                        .setGroupId(groupId)
+                        .setName(settings.name())
+                        .setReplaces(lastWriterId)
+                        .setMemberId(member)
+                        .setTimeoutMs((int) settings.timeout().toMillis())
+                        .build();
+        WriterCalls writer = WriterCalls.open(connection, request);
+        lastWriterId = writer.id();
+        memberId = member;
+        session = new WriterSession(writer, connection, settings.sending());
     }
 
     @Override

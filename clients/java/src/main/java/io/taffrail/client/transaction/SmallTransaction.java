@@ -37,6 +37,10 @@ final class SmallTransaction {
         return bytes == null ? 0 : bytes.length;
     }
 
+    boolean isEmpty() {
+        return records.isEmpty();
+    }
+
     /** Removes all records, and returns them. */
     List<ProducerRecord> take() {
         List<ProducerRecord> taken = List.copyOf(records);

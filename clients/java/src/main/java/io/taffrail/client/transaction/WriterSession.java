@@ -39,6 +39,11 @@ final class WriterSession {
         this.sending = sending;
     }
 
+    /** Returns whether the writer has got a record or a position. */
+    boolean isUsed() {
+        return number > 0 || isLarge || !small.isEmpty();
+    }
+
     void send(ProducerRecord record) {
         if (lastCommit.isCompletedExceptionally()) {
             return; // this transaction fails too

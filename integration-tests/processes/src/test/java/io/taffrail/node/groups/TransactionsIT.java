@@ -41,6 +41,7 @@ import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
+import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
@@ -48,6 +49,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.TransactionSettings;
 import io.taffrail.client.TransactionalProducer;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.WriterIds;
@@ -58,6 +60,7 @@ import io.taffrail.workload.Deadline;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.UUID;
@@ -229,6 +232,57 @@ class TransactionsIT {
                                 TransactionShare.newBuilder().setTopic(topic).setRecordCount(1)));
 
         assertThat(settled(topic)).containsExactly("before", "open", "after");
+    }
+
+    @Test
+    void theEndIncludesRecordsBehindAnOpenTransaction() throws Exception {
+        StubTransactions stubs = new StubTransactions(channel, topic);
+        stubs.append("before");
+        Writer writer = stubs.begin("open");
+        stubs.append("behind");
+        PartitionRef partition = PartitionRef.of(topic, 0);
+        PartitionRef other = PartitionRef.of(output, 0);
+
+        assertThat(client.newConsumer().endOffsets(List.of(partition)))
+                .containsEntry(partition, 3L);
+        var mixed = Map.of(partition, OffsetSpec.stable(), other, OffsetSpec.latest());
+        assertThat(TaffrailClient.await(client.admin().listOffsets(mixed)).get(partition).offset())
+                .hasValue(1);
+        ConsumeOpen.Builder open = ConsumeOpen.newBuilder();
+        open.getReaderBuilder().setTopic(topic).setUntilEnd(true);
+        try (ConsumeCall call = new ConsumeCall(channel, open)) {
+            assertThat(call.await(1, TransactionsIT::next)).hasSize(1);
+            stubs.abort(writer);
+            assertThat(call.await(2, TransactionsIT::next)).hasSize(2);
+            assertThat(call.offsets(0)).containsExactly(0L, 2L);
+        }
+    }
+
+    @Test
+    void afterAnAbortTheJavaClientPollsOnePartitionAtATime() {
+        String input = topic + "-in";
+        TaffrailClient.await(
+                client.admin().createTopic(NewTopic.named(input).withPartitionCount(8)));
+        try (Producer plain = client.newProducer()) {
+            for (int partition = 0; partition < 8; partition++) {
+                var unused = plain.send(ProducerRecord.of(input, "v").withPartition(partition));
+            }
+        }
+        GroupConsumer consumer =
+                client.newGroupConsumer(
+                        topic,
+                        List.of(input),
+                        GroupConsumerSettings.defaults().withAutoCommit(false));
+        TransactionalProducer producer = client.newTransactionalProducer(consumer);
+        transform(consumer, producer, 8);
+
+        producer.abort();
+
+        for (int count = 0; count < 8; producer.commit()) {
+            List<ConsumerRecord> records = consumer.poll(Duration.ofSeconds(1));
+            assertThat(records).hasSizeLessThan(2);
+            count += records.size();
+        }
     }
 
     @Test
