@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Show the start and end offsets of each partition of a topic.",
             "LOG START is the first available offset. HIGH WATERMARK is the offset after the last"
-                    + " record that can be read."
+                    + " stored record. Readers wait below it while a transaction is open."
         })
 final class OffsetsCommand implements Callable<Integer> {
     private final Streams streams;

@@ -66,7 +66,7 @@ record TrimPoint(OptionalLong offset, OptionalLong timestampMs) {
         }
         // Ask for the ends first. Records that arrive between the two requests are new, and must
         // stay even if no record is as late as the given time.
-        Map<PartitionRef, ListedOffset> latest = list(admin, partitions, OffsetSpec.latest());
+        Map<PartitionRef, ListedOffset> latest = list(admin, partitions, OffsetSpec.stable());
         Map<PartitionRef, ListedOffset> found =
                 list(admin, partitions, OffsetSpec.timestampMs(timestampMs.getAsLong()));
         for (PartitionRef partition : partitions) {
