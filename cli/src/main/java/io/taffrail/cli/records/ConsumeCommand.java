@@ -17,6 +17,7 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
@@ -89,7 +90,8 @@ public final class ConsumeCommand implements Callable<Integer> {
     @Option(
             names = "--tail",
             paramLabel = "N",
-            description = "Start N offsets before the end of each partition.")
+            description =
+                    "Start N records before the end of each partition. With --group, N offsets.")
     private Long tail;
 
     @Option(
@@ -103,7 +105,7 @@ public final class ConsumeCommand implements Callable<Integer> {
             description =
                     "Stop where the partitions ended when the command started. With --group,"
                             + " stop when the group has come that far; records that arrive"
-                            + " meanwhile may be written too.")
+                            + " meanwhile may be written too. Waits for transactions that were open at the start.")
     private boolean untilEnd;
 
     @Option(
@@ -153,8 +155,12 @@ public final class ConsumeCommand implements Callable<Integer> {
                                     ConsumerSettings.defaults()
                                             .withMaxPollRecords(MOST_RECORDS_AT_ONCE));
                     Interruption interruption = Interruption.listen(streams, consumer::wakeup)) {
-                tellOfSkipped(RecordConsumption.assign(consumer, partitions, start(), untilEnd));
-                WaitNotice notice = WaitNotice.start(streams.err(), consumer::lastFailure);
+                Map<PartitionRef, Long> ends = ends(client, partitions);
+                tellOfSkipped(RecordConsumption.assign(consumer, partitions, start(), ends));
+                OpenTransactionWait open = new OpenTransactionWait(ends, consumer::highWatermark);
+                WaitNotice notice =
+                        WaitNotice.start(
+                                streams.err(), () -> consumer.lastFailure().or(open::find));
                 try (notice) {
                     new RecordConsumption(consumer, recordFormat, maxRecords)
                             .run(streams.out(), interruption::asked);
@@ -166,16 +172,20 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     private void consumeInGroup(TaffrailClient client, RecordFormat recordFormat)
             throws IOException {
-        List<PartitionRef> partitions = partitions(client);
+        Map<PartitionRef, Long> ends = ends(client, partitions(client));
         Predicate<GroupConsumer> atEnd =
-                untilEnd ? groupEnd(client, partitions)::isReached : member -> false;
+                untilEnd
+                        ? new GroupEnd(client.admin(), group, topic, ends)::isReached
+                        : member -> false;
         GroupConsumerSettings settings =
                 GroupConsumerSettings.defaults().withAutoCommit(false).withStart(start());
         GroupConsumer consumer = client.newGroupConsumer(group, List.of(topic), settings);
         // The member must leave first: after a signal, closing the interruption ends the process.
         try (Interruption interruption = Interruption.listen(streams, consumer::wakeup);
                 consumer) {
-            WaitNotice notice = WaitNotice.start(streams.err(), consumer::lastFailure);
+            OpenTransactionWait open = new OpenTransactionWait(ends, consumer::highWatermark);
+            WaitNotice notice =
+                    WaitNotice.start(streams.err(), () -> consumer.lastFailure().or(open::find));
             try (notice) {
                 new GroupConsumption(consumer, recordFormat, maxRecords)
                         .run(streams, () -> interruption.asked() || atEnd.test(consumer));
@@ -183,9 +193,12 @@ public final class ConsumeCommand implements Callable<Integer> {
         }
     }
 
-    private GroupEnd groupEnd(TaffrailClient client, List<PartitionRef> partitions) {
+    private Map<PartitionRef, Long> ends(TaffrailClient client, List<PartitionRef> partitions) {
+        if (!untilEnd) {
+            return Map.of();
+        }
         try (Consumer lookup = client.newConsumer()) {
-            return new GroupEnd(client.admin(), group, topic, lookup.endOffsets(partitions));
+            return lookup.endOffsets(partitions);
         }
     }
 

@@ -8,6 +8,7 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupProgress;
+import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.util.HashMap;
@@ -37,7 +38,26 @@ final class GroupEnd {
     /** Request in progress. It is not awaited, because records must flow while a leader is away. */
     private Optional<CompletableFuture<Answer>> asked = Optional.empty();
 
-    private record Answer(int partitionCount, GroupDescription group) {}
+    private record Answer(TopicDescription topic, GroupDescription group) {
+
+        /**
+         * Returns whether the group has no records left. Brokers of an earlier version also report
+         * no lag at an open transaction.
+         */
+        boolean isDrained(GroupProgress progress) {
+            return progress.lagRecords().equals(OptionalLong.of(0))
+                    && topic.partitions()
+                            .get(progress.partition().partition())
+                            .offsets()
+                            .filter(
+                                    log ->
+                                            log.highWatermark().orElse(Long.MAX_VALUE)
+                                                    <= Math.max(
+                                                            progress.offset(),
+                                                            log.logStartOffset()))
+                            .isPresent();
+        }
+    }
 
     GroupEnd(Admin admin, String groupId, String topic, Map<PartitionRef, Long> ends) {
         this.admin = admin;
@@ -62,7 +82,10 @@ final class GroupEnd {
         return ends.isEmpty();
     }
 
-    /** Returns whether a partition now ends earlier, after an unclean election for example. */
+    /**
+     * Returns whether a partition now ends earlier: at an open transaction, or after an unclean
+     * election.
+     */
     private boolean hasShrunk(GroupConsumer member) {
         return ends.entrySet().stream()
                 .anyMatch(
@@ -79,11 +102,8 @@ final class GroupEnd {
             askedNanos = System.nanoTime();
             asked =
                     Optional.of(
-                            admin.describeTopic(topic)
-                                    .thenCombine(
-                                            admin.describeGroup(groupId),
-                                            (found, group) ->
-                                                    new Answer(found.partitionCount(), group)));
+                            admin.describeTopic(topic, true)
+                                    .thenCombine(admin.describeGroup(groupId), Answer::new));
         }
     }
 
@@ -91,13 +111,13 @@ final class GroupEnd {
         try {
             // Fails if the topic was deleted. If it was created again, it may be smaller.
             Answer answer = TaffrailClient.await(done);
-            ends.keySet().removeIf(partition -> partition.partition() >= answer.partitionCount());
+            ends.keySet()
+                    .removeIf(
+                            partition -> partition.partition() >= answer.topic().partitionCount());
 
             for (GroupProgress progress : answer.group().partitions()) {
                 Long end = ends.get(progress.partition());
-                if (end != null
-                        && (progress.offset() >= end
-                                || progress.lagRecords().equals(OptionalLong.of(0)))) {
+                if (end != null && (progress.offset() >= end || answer.isDrained(progress))) {
                     ends.remove(progress.partition());
                 }
             }

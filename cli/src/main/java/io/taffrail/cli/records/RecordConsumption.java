@@ -46,11 +46,20 @@ public final class RecordConsumption {
      */
     public static List<PartitionRef> assign(
             Consumer consumer, List<PartitionRef> partitions, StartFrom start, boolean untilEnd) {
-        if (!untilEnd) {
+        return assign(
+                consumer, partitions, start, untilEnd ? consumer.endOffsets(partitions) : Map.of());
+    }
+
+    /** Assigns partitions up to these ends, or without ends if there are none. */
+    static List<PartitionRef> assign(
+            Consumer consumer,
+            List<PartitionRef> partitions,
+            StartFrom start,
+            Map<PartitionRef, Long> ends) {
+        if (ends.isEmpty()) {
             partitions.forEach(partition -> consumer.assign(partition, start));
             return List.of();
         }
-        Map<PartitionRef, Long> ends = consumer.endOffsets(partitions);
         long first = start instanceof StartFrom.AtOffset at ? at.offset() : 0;
         PartitionRef longest = Collections.max(partitions, Comparator.comparing(ends::get));
         if (ends.get(longest) < first) {
