@@ -57,24 +57,34 @@ public record Selection(List<Range> ranges, List<Integer> missing) {
         return new Selection(byTime ? since(admin, ranges, query.at()) : ranges, missing);
     }
 
+    /** A search by time ends at an open transaction, so all records behind that may be later. */
     private static List<Range> since(Admin admin, List<Range> ranges, long timeMs) {
-        Map<PartitionRef, ListedOffset> found =
-                TaffrailClient.await(
-                        admin.listOffsets(
-                                ranges.stream()
-                                        .collect(
-                                                Collectors.toMap(
-                                                        Range::partition,
-                                                        range -> OffsetSpec.timestampMs(timeMs)))));
+        Map<PartitionRef, ListedOffset> stable = list(admin, ranges, OffsetSpec.stable());
+        Map<PartitionRef, ListedOffset> found = list(admin, ranges, OffsetSpec.timestampMs(timeMs));
         List<Range> later = new ArrayList<>();
         for (Range range : ranges) {
-            ListedOffset first = found.get(range.partition());
-            if (first.error().isPresent()) {
-                throw first.error().get();
-            }
-            later.add(new Range(range.partition(), first.offset().orElse(range.to()), range.to()));
+            long searched =
+                    Math.min(range.to(), stable.get(range.partition()).offset().orElseThrow());
+            later.add(
+                    new Range(
+                            range.partition(),
+                            found.get(range.partition()).offset().orElse(searched),
+                            range.to()));
         }
         return later;
+    }
+
+    private static Map<PartitionRef, ListedOffset> list(
+            Admin admin, List<Range> ranges, OffsetSpec spec) {
+        Map<PartitionRef, OffsetSpec> specs =
+                ranges.stream().collect(Collectors.toMap(Range::partition, range -> spec));
+        Map<PartitionRef, ListedOffset> found = TaffrailClient.await(admin.listOffsets(specs));
+        for (ListedOffset each : found.values()) {
+            if (each.error().isPresent()) {
+                throw each.error().get();
+            }
+        }
+        return found;
     }
 
     public long size() {
