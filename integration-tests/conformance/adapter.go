@@ -39,7 +39,7 @@ type command struct {
 	Bootstrap, Writer, Name, Output     string
 	Records                             []newRecord
 	Wait                                *bool
-	Manual, HoldAll, Abort              bool
+	Manual, HoldAll, Abort, Fence       bool
 	Partition                           int32
 	Start, Offset, ExpectedOffset       int64
 	PauseMs, HandlerMs, RejoinTimeoutMs millis
@@ -48,6 +48,7 @@ type command struct {
 		Compression                         string
 		BatchBytes, BufferBytes             int
 		DeliveryTimeoutMs, ConnectTimeoutMs millis
+		RequestTimeoutMs                    millis
 	}
 	Retry *struct {
 		Attempts   int
@@ -148,6 +149,7 @@ func connect(c command) error {
 	add(given.BufferBytes > 0, taffrail.WithBufferBytes(given.BufferBytes))
 	add(given.DeliveryTimeoutMs > 0, taffrail.WithDeliveryTimeout(given.DeliveryTimeoutMs.duration()))
 	add(given.ConnectTimeoutMs > 0, taffrail.WithConnectTimeout(given.ConnectTimeoutMs.duration()))
+	add(given.RequestTimeoutMs > 0, taffrail.WithRequestTimeout(given.RequestTimeoutMs.duration()))
 	client, err := taffrail.Connect(background, c.Bootstrap, options...)
 	clients.Store(c.Client, client)
 	return err
@@ -209,6 +211,9 @@ func send(client *taffrail.Client, c command) object {
 
 func transact(client *taffrail.Client, c command) error {
 	producer, _ := writers.LoadOrStore(c.Writer, client.NewTransactionalProducer(c.Group, taffrail.TransactionOptions{Name: c.Name}))
+	if c.Fence {
+		return producer.(*taffrail.TransactionalProducer).Fence(background)
+	}
 	err := producer.(*taffrail.TransactionalProducer).Transact(background, func(tx *taffrail.Transaction) error {
 		for i, record := range toRecords(c) {
 			if err := tx.Send(cmp.Or(c.Records[i].Topic, c.Topic), record); err != nil {
@@ -262,6 +267,8 @@ func (m *member) carryOut(c command) error {
 		m.stop()
 	case "release":
 		close(m.released)
+	case "commit":
+		return m.Commit(background)
 	case "pause":
 		isOwned = m.Pause(c.Topic, c.Partition)
 	case "resume":
@@ -280,7 +287,7 @@ func (m *member) run(c command) error {
 	if c.Output == "" {
 		return m.Run(m.life, handle)
 	}
-	return m.RunTransactions(m.life, taffrail.TransactionOptions{}, func(ctx context.Context, tx *taffrail.Transaction, records []taffrail.Record) error {
+	return m.RunTransactions(m.life, taffrail.TransactionOptions{Name: c.Name}, func(ctx context.Context, tx *taffrail.Transaction, records []taffrail.Record) error {
 		for _, r := range records {
 			if err := tx.Send(c.Output, taffrail.Record{Key: r.Key, Value: r.Value}); err != nil {
 				return err

@@ -57,8 +57,9 @@ const operations = {
   },
   append: (client, { topic, records, expectedOffset }) =>
     client.append(topic, records.map(toRecord), { expectedOffset }),
-  transact(client, { writer, group, name, topic, records, abort }) {
+  transact(client, { writer, group, name, topic, records, abort, fence }) {
     if (!writers.has(writer)) writers.set(writer, client.transactionalProducer(group, { name }));
+    if (fence) return writers.get(writer).fence();
     return writers.get(writer).transaction((tx) => {
       for (const record of records)
         tx.send(record.topic ?? topic, toRecord(record), { partition: record.partition });
@@ -72,7 +73,7 @@ const operations = {
   },
   async consume(
     client,
-    { member, topic, group, manual, rejoinTimeoutMs, retry, handlerMs, holdAll, output },
+    { member, topic, group, manual, rejoinTimeoutMs, retry, handlerMs, holdAll, output, name },
   ) {
     const consumer = client.consume(topic, { group, autoCommit: !manual, rejoinTimeoutMs });
     const released = new Promise((release) => members.set(member, { consumer, release }));
@@ -104,11 +105,12 @@ const operations = {
         }
       }
     }
-    if (output) await consumer.runTransactions(transform);
+    if (output) await consumer.runTransactions(transform, { name });
     else if (retry) await consumer.run(handle, retry);
     else for await (const record of consumer) await handle(record);
   },
   stop: (_, { member }) => members.get(member).consumer.stop(),
+  commit: (_, { member }) => members.get(member).consumer.commit(),
   release: (_, { member }) => members.get(member).release(),
   pause: (_, { member, topic, partition }) => assert(members.get(member).consumer.pause(topic, partition)),
   resume: (_, { member, topic, partition }) => assert(members.get(member).consumer.resume(topic, partition)),

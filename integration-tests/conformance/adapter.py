@@ -21,6 +21,7 @@ OPTIONS = {
     "bufferBytes": "buffer_bytes",
     "deliveryTimeoutMs": "delivery_timeout",
     "connectTimeoutMs": "connect_timeout",
+    "requestTimeoutMs": "request_timeout",
     "tlsCa": "tls_ca",
     "tlsCert": "tls_cert",
     "tlsKey": "tls_key",
@@ -128,6 +129,9 @@ async def transact(client, command):
     if command["writer"] not in writers:
         producer = client.transactional_producer(command["group"], name=command.get("name", ""))
         writers[command["writer"]] = producer
+    if "fence" in command:
+        await done(writers[command["writer"]].fence())
+        return
 
     async def work(transaction):
         for record in command["records"]:
@@ -151,7 +155,7 @@ async def transform(producer, output, handle, records):
     except HandlerError:
         pass
     except taffrail.TaffrailError as error:
-        if error.reason != "TRANSACTION_ABORTED":
+        if error.reason != "TRANSACTION_ABORTED" and not error.maybe_stored:
             raise
 
 
@@ -180,7 +184,9 @@ async def consume(client, consumer, command):
         return
     try:
         if output := command.get("output"):
-            producer = client.transactional_producer(consumer)
+            producer = client.transactional_producer(consumer, name=command.get("name", ""))
+            if "name" in command:
+                await done(producer.fence())
             await each(consumer.batches(), lambda batch: transform(producer, output, handle, batch))
         else:
             await each(consumer, handle)
@@ -241,6 +247,8 @@ async def carry_out(command):
             released[command["member"]].set()
         case "pause" | "resume":
             assert getattr(member, op)(topic, command["partition"])
+        case "commit":
+            await done(member.commit())
         case "seek":
             assert member.seek(topic, command["partition"], command["offset"])
         case "resources":

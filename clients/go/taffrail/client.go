@@ -21,6 +21,7 @@ type Client struct {
 	connection *connection
 	producer   *producer
 	logger     *slog.Logger
+	writers    sync.Map // the keys are the open writers, as *pb.Writer
 
 	mu            sync.Mutex
 	subscriptions map[*subscription]bool // nil once the client is closed
@@ -98,8 +99,8 @@ func (c *Client) OpenChannel() (*grpc.ClientConn, error) {
 	return c.connection.open(c.connection.current.Load())
 }
 
-// Close ends all consumers, flushes, and ends all goroutines. If the context ends first, the
-// remaining records fail. It returns what [Client.Flush] returns.
+// Close ends all consumers, flushes, closes the writers of transactions, and ends all goroutines. If
+// the context ends first, the remaining records fail. It returns what [Client.Flush] returns.
 func (c *Client) Close(ctx context.Context) error {
 	c.mu.Lock()
 	subscriptions := c.subscriptions
@@ -110,6 +111,7 @@ func (c *Client) Close(ctx context.Context) error {
 	}
 	c.producer.refuseRecords()
 	err := c.producer.flush(ctx)
+	c.closeWriters(ctx)
 	c.connection.close()
 	c.producer.stop()
 	return err

@@ -128,10 +128,13 @@ func (c *Consumer) start(transactional bool) error {
 		c.transactional.Store(true)
 		c.subscription.locked(func(in *inbox) { in.autoCommit = false })
 	}
-	return c.client.subscribe(c.subscription)
+	return nil
 }
 
 func (c *Consumer) deliver(ctx context.Context, process func(*chunk) error) error {
+	if err := c.client.subscribe(c.subscription); err != nil {
+		return err
+	}
 	defer c.client.unsubscribe(context.WithoutCancel(ctx), c.subscription)
 	for {
 		current, err := c.subscription.next(ctx)

@@ -290,14 +290,13 @@ func (in *inbox) transacted(c *chunk) {
 	}
 }
 
-// rewind releases all partitions. They return under new grants, at the group's positions.
+// rewind releases the partition of the current chunk. It returns under a new grant, at the group's
+// position. The others keep their records, so an input that always fails cannot starve them.
 func (in *inbox) rewind() {
-	in.current, in.queue = nil, nil
-	for _, h := range in.holdings {
-		if !h.released {
-			h.revoked = true
-			in.release(h)
-		}
+	c := in.current
+	if in.current = nil; c != nil && in.holds(c.holding) {
+		c.holding.revoked = true
+		in.release(c.holding)
 	}
 }
 

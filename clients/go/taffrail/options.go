@@ -123,7 +123,7 @@ func AtOffset(offset int64) Start {
 	return Start{&pb.StartPosition{At: at}}
 }
 
-// LastRecords starts n offsets before the end.
+// LastRecords starts n records before the end. A group counts offsets instead.
 func LastRecords(n int64) Start {
 	return Start{&pb.StartPosition{At: &pb.StartPosition_LastRecords{LastRecords: n}}}
 }

@@ -25,6 +25,8 @@ var ErrAbort = errors.New("taffrail: abort")
 type TransactionOptions struct {
 	// Name lets only one instance of a program write. When a newer instance in the same group has
 	// taken the name, a transaction of this one is aborted, and later ones fail with PRODUCER_FENCED.
+	// [TransactionalProducer.Fence] takes it, or else the first commit. [Consumer.RunTransactions]
+	// takes it before it joins, so its handler can read the state that earlier instances have left.
 	Name string
 	// Timeout limits the time that readers wait for a commit that was interrupted. 0 means 10 s.
 	Timeout time.Duration
@@ -113,7 +115,21 @@ type TransactionalProducer struct {
 // NewTransactionalProducer returns a producer whose transactions the coordinator of a group
 // decides. The group need not exist. To transform records, see [Consumer.RunTransactions].
 func (c *Client) NewTransactionalProducer(group string, options TransactionOptions) *TransactionalProducer {
-	return &TransactionalProducer{make(chan struct{}, 1), newTransactionWriter(c.connection, group, options)}
+	return &TransactionalProducer{make(chan struct{}, 1), newTransactionWriter(c, group, options)}
+}
+
+// Fence takes the producer's name now. Earlier instances commit nothing afterwards. Call it before
+// you read your state with UntilEnd, which then has all their commits.
+func (p *TransactionalProducer) Fence(ctx context.Context) error {
+	return p.inTurn(ctx, func() error {
+		if p.writer.terms.GetName() == "" {
+			return errors.New("taffrail: Fence needs a producer with a Name")
+		}
+		if err := p.writer.ensureOpen(ctx, ""); err != nil {
+			return err
+		}
+		return nil
+	})
 }
 
 // Transact calls fill, and commits the records that it has sent. If fill fails, Transact discards
@@ -126,8 +142,11 @@ func (p *TransactionalProducer) Transact(ctx context.Context, fill func(*Transac
 	if err != nil {
 		return err
 	}
-	if refusal != nil || len(records) == 0 {
+	if refusal != nil {
 		return refusal
+	}
+	if len(records) == 0 {
+		return p.inTurn(ctx, func() error { return p.writer.takeName(ctx) })
 	}
 	return p.inTurn(ctx, func() error { return p.writer.commit(ctx, "", &pb.TransactRequest{Records: records}) })
 }
@@ -154,8 +173,8 @@ type TransactionHandler func(ctx context.Context, tx *Transaction, records []Rec
 
 // RunTransactions is like [Consumer.RunBatches], but commits each call's records and output in one
 // transaction. So each record takes effect exactly once, although the handler may get it again:
-// after an abort, the consumer continues at the group's positions. Any other error ends the run.
-// It cannot be combined with [Retrying], [Consumer.Commit] or [Consumer.Seek].
+// after an abort or an outage, the consumer continues at the group's positions. Any other error ends
+// the run. It cannot be combined with [Retrying], [Consumer.Commit] or [Consumer.Seek].
 func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptions, handle TransactionHandler) error {
 	if c.retry != nil {
 		return errors.New("taffrail: Retrying cannot be combined with transactions")
@@ -166,7 +185,11 @@ func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptio
 	if err := c.start(true); err != nil {
 		return err
 	}
-	w := newTransactionWriter(c.client.connection, c.group, options) // the coordinator closes it when the member leaves
+	w := newTransactionWriter(c.client, c.group, options)
+	defer w.closeBriefly(context.WithoutCancel(ctx))
+	if err := c.takeName(ctx, &w); err != nil {
+		return err
+	}
 	aborts := 0
 	return c.deliver(ctx, func(current *chunk) error {
 		err := c.transact(ctx, &w, current, cmp.Or(options.MaxRecords, 1_000), handle)
@@ -179,6 +202,25 @@ func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptio
 		sleep(ctx, new(Error).backoff(aborts))
 		return nil
 	})
+}
+
+// takeName waits through an outage, as a consumer does.
+func (c *Consumer) takeName(ctx context.Context, w *transactionWriter) error {
+	for failures := 1; ; failures++ {
+		err := w.takeName(ctx)
+		if !mayGoOn(err) {
+			return err
+		}
+		c.client.logger.Warn("taffrail: the writer cannot take its name, and keeps trying", "error", err)
+		sleep(ctx, new(Error).backoff(failures))
+	}
+}
+
+// mayGoOn reports whether a member continues after a failed commit. An unknown outcome is safe,
+// because the group's position shows it.
+func mayGoOn(err error) bool {
+	failure, ok := errors.AsType[*Error](err)
+	return ok && (failure.Reason == "TRANSACTION_ABORTED" || failure.MaybeStored)
 }
 
 // errAborted makes the consumer continue at the group's positions.
@@ -206,8 +248,8 @@ func (c *Consumer) transact(ctx context.Context, w *transactionWriter, current *
 		request.Positions, memberID = current.span(), in.terms.GetMembership().GetMemberId()
 	})
 	// As in Run, finished records are committed even if the context has ended.
-	if err := w.commit(context.WithoutCancel(ctx), memberID, request); Reason(err) == "TRANSACTION_ABORTED" {
-		c.client.logger.Warn("taffrail: a transaction was aborted, so its records are delivered again", "error", err)
+	if err := w.commit(context.WithoutCancel(ctx), memberID, request); mayGoOn(err) {
+		c.client.logger.Warn("taffrail: a commit failed, so the consumer continues at the group's position", "error", err)
 		return errAborted
 	} else if err != nil {
 		return err

@@ -4,6 +4,7 @@ package taffrail
 
 import (
 	"context"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -11,28 +12,37 @@ import (
 	pb "taffrail.io/api/taffrail/v1"
 )
 
+// closeWritersTimeout is short, because the cluster closes an unused writer by itself later.
+const closeWritersTimeout = 3 * time.Second
+
 // transactionWriter commits transactions, and is opened again after a failure (PROTOCOL.md). It has no lock.
 type transactionWriter struct {
-	connection *connection
-	terms      *pb.OpenWriterRequest
-	open       *pb.Writer // nil until the next commit needs it
-	number     int32
-	closed     bool
+	client *Client
+	terms  *pb.OpenWriterRequest
+	open   *pb.Writer // nil until the next commit needs it
+	number int32
+	closed bool
 }
 
-func newTransactionWriter(c *connection, group string, options TransactionOptions) transactionWriter {
+func newTransactionWriter(c *Client, group string, options TransactionOptions) transactionWriter {
 	terms := &pb.OpenWriterRequest{GroupId: group, Name: options.Name, TimeoutMs: milliseconds(options.Timeout)}
-	return transactionWriter{connection: c, terms: terms}
+	return transactionWriter{client: c, terms: terms}
+}
+
+// takeName opens the first writer of a producer that has a name.
+func (w *transactionWriter) takeName(ctx context.Context) error {
+	if w.terms.GetName() == "" || w.terms.GetReplaces() != 0 {
+		return nil
+	}
+	if err := w.ensureOpen(ctx, ""); err != nil {
+		return notCommitted(err)
+	}
+	return nil
 }
 
 func (w *transactionWriter) commit(ctx context.Context, memberID string, request *pb.TransactRequest) error {
-	if w.closed {
-		return newError(codes.FailedPrecondition, "CLIENT_CLOSED", "the producer is closed")
-	}
-	if w.open == nil {
-		if err := w.reopen(ctx, memberID); err != nil {
-			return notCommitted(err)
-		}
+	if err := w.ensureOpen(ctx, memberID); err != nil {
+		return notCommitted(err)
 	}
 	request.Writer, request.Number = w.open, w.number
 	err := w.call(ctx, func(ctx context.Context, stub pb.TransactionServiceClient) error {
@@ -44,11 +54,11 @@ func (w *transactionWriter) commit(ctx context.Context, memberID string, request
 		return nil
 	}
 	if err.Reason == "TRANSACTION_ABORTED" {
-		w.open = nil
+		w.forget()
 		return err.withOutcome(false)
 	}
 	if err.Reason == "UNKNOWN_PRODUCER" && !err.MaybeStored { // forgotten before the first attempt
-		w.open = nil
+		w.forget()
 		return notCommitted(err)
 	}
 	switch committed, unanswered := w.drop(ctx); {
@@ -60,21 +70,35 @@ func (w *transactionWriter) commit(ctx context.Context, memberID string, request
 	return notCommitted(err)
 }
 
-func (w *transactionWriter) reopen(ctx context.Context, memberID string) *Error {
+// ensureOpen also replaces a writer that was opened before its member had joined.
+func (w *transactionWriter) ensureOpen(ctx context.Context, memberID string) *Error {
+	if w.closed {
+		return newError(codes.FailedPrecondition, "CLIENT_CLOSED", "the producer is closed")
+	}
+	if w.open != nil && w.terms.GetMemberId() == memberID {
+		return nil
+	}
+	w.forget()
 	w.terms.MemberId = memberID
 	return w.call(ctx, func(ctx context.Context, stub pb.TransactionServiceClient) error {
 		response, err := stub.OpenWriter(ctx, w.terms)
 		if err == nil {
 			w.open, w.number, w.terms.Replaces = response.GetWriter(), 0, response.GetWriter().GetProducerId()
+			w.client.writers.Store(w.open, nil)
 		}
 		return err
 	})
 }
 
+func (w *transactionWriter) forget() {
+	w.client.writers.Delete(w.open)
+	w.open = nil
+}
+
 // drop closes the open writer, and returns the number of its committed transactions.
 func (w *transactionWriter) drop(ctx context.Context) (committed int32, _ *Error) {
 	request := &pb.CloseWriterRequest{Writer: w.open}
-	w.open = nil
+	w.forget()
 	err := w.call(ctx, func(ctx context.Context, stub pb.TransactionServiceClient) error {
 		response, err := stub.CloseWriter(ctx, request)
 		committed = response.GetCommittedCount()
@@ -93,8 +117,25 @@ func (w *transactionWriter) close(ctx context.Context) error {
 	return nil
 }
 
+// closeBriefly closes the writer if the cluster answers soon.
+func (w *transactionWriter) closeBriefly(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, closeWritersTimeout)
+	defer cancel()
+	_ = w.close(ctx)
+}
+
+// closeWriters does not wait for commits in progress. Each is either committed first, or aborted.
+func (c *Client) closeWriters(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, closeWritersTimeout)
+	defer cancel()
+	c.writers.Range(func(open, _ any) bool {
+		_ = (&transactionWriter{client: c, open: open.(*pb.Writer)}).close(ctx)
+		return ctx.Err() == nil
+	})
+}
+
 func (w *transactionWriter) call(ctx context.Context, call func(context.Context, pb.TransactionServiceClient) error) *Error {
-	c := w.connection
+	c := w.client.connection
 	return repeat(ctx, c.timeout, true, func(ctx context.Context) *Error {
 		return c.lend(ctx, true, func(ctx context.Context, channel *grpc.ClientConn) error {
 			return call(ctx, pb.NewTransactionServiceClient(channel))

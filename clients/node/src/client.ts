@@ -97,6 +97,7 @@ export class Client implements AsyncDisposable {
   readonly #producer: Producer;
   readonly #settings: options.Settings;
   readonly #subscriptions = new Set<Subscription>();
+  readonly #writers = new Set<Writer>();
 
   /** @internal */
   constructor(connection: Connection, settings: options.Settings) {
@@ -147,7 +148,7 @@ export class Client implements AsyncDisposable {
    * To transform records, see `Consumer.runTransactions`.
    */
   transactionalProducer(group: string, given: options.TransactionOptions = {}): TransactionalProducer {
-    return new TransactionalProducer(new Writer(this.#connection, group, given));
+    return new TransactionalProducer(new Writer(this.#connection, group, given, this.#writers));
   }
 
   /** Returns a member of a group, which shares the partitions with the other members. */
@@ -165,6 +166,7 @@ export class Client implements AsyncDisposable {
       this.#subscribe({ membership }, given.autoCommit ?? true, given.signal),
       this.#producer,
       this.#connection,
+      this.#writers,
     );
   }
 
@@ -269,10 +271,16 @@ export class Client implements AsyncDisposable {
     await this.call(groups.deleteGroup, { groupId }, given);
   }
 
-  /** Closes all consumers, flushes, and releases all handles. After a signal, the remaining records fail. */
+  /**
+   * Closes all consumers and the writers of transactions, flushes, and releases all handles. After a signal,
+   * the remaining records fail.
+   */
   async close({ signal }: options.Abortable = {}): Promise<void> {
     this.#producer.refuseRecords();
-    const leaving = Promise.all([...this.#subscriptions].map((subscription) => subscription.close()));
+    const leaving = Promise.all([
+      ...[...this.#subscriptions].map((subscription) => subscription.close()),
+      Writer.closeBriefly(this.#writers),
+    ]);
     try {
       await unlessAborted(
         this.#producer.flush().finally(() => leaving),

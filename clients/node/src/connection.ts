@@ -201,10 +201,11 @@ export class Connection {
   callOften<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
+    timeoutMs: number = this.requestTimeoutMs,
   ): Promise<MessageShape<O>> {
     const attempt = (channel: Channel, leftMs: number): Promise<MessageShape<O>> =>
       channel.unary(method, request, leftMs);
-    return this.#retry(this.requestTimeoutMs, true, undefined, attempt, true);
+    return this.#retry(timeoutMs, true, undefined, attempt, true);
   }
 
   async #retry<T>(

@@ -72,13 +72,15 @@ export class Reader implements AsyncIterable<ConsumedRecord> {
 export class Consumer extends Reader {
   readonly #producer: Producer;
   readonly #connection: Connection;
+  readonly #writers: Set<Writer>;
   #transactional = false;
 
   /** @internal */
-  constructor(subscription: Subscription, producer: Producer, connection: Connection) {
+  constructor(subscription: Subscription, producer: Producer, connection: Connection, writers: Set<Writer>) {
     super(subscription);
     this.#producer = producer;
     this.#connection = connection;
+    this.#writers = writers;
   }
 
   /**
@@ -145,18 +147,20 @@ export class Consumer extends Reader {
   /**
    * Calls the handler with lists of one partition's records, until `stop` or the signal. Commits each
    * call's records and output in one transaction. So each record takes effect exactly once, although
-   * the handler may get it again: after an abort, the consumer continues at the group's positions. Any
-   * other error ends the run, also one of the handler.
+   * the handler may get it again: after an abort or an outage, the consumer continues at the group's
+   * positions. Any other error ends the run, also one of the handler. A `name` is taken before the member
+   * joins, so the handler can read the state that earlier instances have left.
    */
   async runTransactions(handler: TransactionHandler, options: TransformOptions = {}): Promise<void> {
     const { inbox } = this.subscription;
     [this.#transactional, inbox.autoCommit] = [true, false];
+    let writer: Writer | undefined;
     try {
       const { maxRecords = 1_000 } = options;
       if (!Number.isInteger(maxRecords) || maxRecords < 1)
         throw new RangeError(`maxRecords must be a whole number from 1, but is ${maxRecords}`);
-      // The coordinator closes it when the member leaves.
-      const writer = new Writer(this.#connection, inbox.terms.membership?.groupId ?? "", options);
+      writer = new Writer(this.#connection, inbox.terms.membership?.groupId ?? "", options, this.#writers);
+      if (options.name) await this.#takeName(writer);
       for (let chunk, aborts = 0; (chunk = await this.subscription.next());) {
         chunk.given = Math.min(maxRecords, chunk.records.length);
         if (await this.#transact(handler, chunk, writer)) {
@@ -169,22 +173,38 @@ export class Consumer extends Reader {
       }
     } finally {
       await this.close();
+      if (writer) await Writer.closeBriefly([writer]);
     }
   }
 
-  /** Returns whether the transaction is committed. If not, it is aborted. */
+  /** Waits through an outage, as a consumer does. */
+  async #takeName(writer: Writer): Promise<void> {
+    for (let failures = 1; !this.subscription.isStopped; failures++) {
+      if (await this.#succeeds(writer.takeName(), "the writer cannot take its name, and keeps trying"))
+        return;
+      await this.#connection.sleep(delayMs(failures));
+    }
+  }
+
+  /** Returns whether the transaction is known to be committed. */
   async #transact(handler: TransactionHandler, chunk: Chunk, writer: Writer): Promise<boolean> {
     const input = chunk.records.slice(0, chunk.given);
     const records = await Transaction.collect((transaction) => handler(transaction, input));
     if (!records) return false;
+    const memberId = this.subscription.inbox.terms.membership?.memberId;
+    const warning = "a commit failed, so the consumer continues at the group's position";
+    return this.#succeeds(writer.commit(records, [chunk.span()], memberId), warning);
+  }
+
+  /** Throws only final errors. An unknown outcome is safe, because the group's position shows it. */
+  async #succeeds(call: Promise<void>, warning: string): Promise<boolean> {
     try {
-      await writer.commit(records, [chunk.span()], this.subscription.inbox.terms.membership?.memberId);
+      await call;
       return true;
     } catch (error) {
-      if (asFailure(error).reason !== "TRANSACTION_ABORTED") throw error;
-      this.subscription.warn(
-        `a transaction was aborted, so its records are delivered again: ${String(error)}`,
-      );
+      const { reason, maybeStored } = asFailure(error);
+      if (reason !== "TRANSACTION_ABORTED" && !maybeStored) throw error;
+      this.subscription.warn(`${warning}: ${String(error)}`);
       return false;
     }
   }

@@ -256,13 +256,16 @@ export class Inbox {
     this.#send?.({ commits: [holding.at(end)] });
   }
 
-  /** Releases all partitions. They return under new grants, at the group's positions. */
+  /**
+   * Releases the partition of the current chunk. It returns under a new grant, at the group's position.
+   * The others keep their records, so an input that always fails cannot starve them.
+   */
   rewind(): void {
-    [this.current, this.#queue] = [undefined, []];
-    for (const holding of this.holdings.values()) {
-      holding.revoked = true;
-      if (!holding.released) this.#release(holding);
-    }
+    const holding = this.current?.holding;
+    this.current = undefined;
+    if (!holding || !this.holds(holding)) return;
+    holding.revoked = true;
+    this.#release(holding);
   }
 
   pause(holding: Holding): void {

@@ -103,6 +103,10 @@ export class Subscription {
     return true;
   }
 
+  get isStopped(): boolean {
+    return this.#stopping || this.signal?.aborted === true;
+  }
+
   stop(): void {
     this.#stopping = true;
     this.#interrupt();

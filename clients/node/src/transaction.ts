@@ -84,6 +84,14 @@ export class TransactionalProducer implements AsyncDisposable {
   }
 
   /**
+   * Takes the producer's name now. Earlier instances commit nothing afterwards. Call it before you read
+   * your state with `untilEnd`, which then has all their commits.
+   */
+  fence(): Promise<void> {
+    return this.#inTurn(() => this.#writer.fence());
+  }
+
+  /**
    * Calls the function, and commits the records that it has sent, unless it throws or aborts.
    * Concurrent transactions commit one at a time. After any error, no record is committed unless the
    * error says `maybeStored`. TRANSACTION_ABORTED means that another attempt may succeed.
@@ -91,6 +99,7 @@ export class TransactionalProducer implements AsyncDisposable {
   async transaction(fill: (transaction: Transaction) => unknown): Promise<void> {
     const records = await Transaction.collect(fill);
     if (records?.length) await this.#inTurn(() => this.#writer.commit(records));
+    else if (records) await this.#inTurn(() => this.#writer.takeName());
   }
 
   /** Waits for the commits in progress, and closes the producer's writer at the coordinator. */

@@ -10,6 +10,7 @@ import {
 import type { TransactionOptions } from "./options.js";
 
 const { openWriter, transact, closeWriter } = TransactionService.method;
+const CLOSE_MS = 3_000; // the cluster closes an unused writer by itself later
 
 /** Writer that is opened again after a failure (PROTOCOL.md). For one call at a time. */
 export class Writer {
@@ -17,21 +18,32 @@ export class Writer {
   #open?: Identity;
   #number = 0;
   #replaces = 0n;
+  #memberId = "";
   #closed = false;
 
   constructor(
     private readonly connection: Connection,
     private readonly groupId: string,
     private readonly options: TransactionOptions,
+    /** Open writers of the client. */
+    private readonly registry: Set<Writer> = new Set(),
   ) {
     const { timeoutMs = 0 } = options;
     if (timeoutMs !== (timeoutMs | 0)) throw new RangeError(`${timeoutMs} is not a timeout`);
   }
 
+  async fence(): Promise<void> {
+    if (!this.options.name) throw new TypeError("fence needs a producer with a name");
+    await this.#ensureOpen("");
+  }
+
+  /** Opens the first writer of a producer that has a name. */
+  async takeName(): Promise<void> {
+    if (this.options.name && this.#replaces === 0n) await this.#ensureOpen("").catch(failUncommitted);
+  }
+
   async commit(records: TopicRecords[], positions: GroupPosition[] = [], memberId = ""): Promise<void> {
-    if (this.#closed)
-      throw new TaffrailError("the producer is closed", "FAILED_PRECONDITION", "CLIENT_CLOSED");
-    if (!this.#open) await this.#reopen(memberId);
+    await this.#ensureOpen(memberId).catch(failUncommitted);
     const number = this.#number++;
     try {
       await this.connection.callOften(transact, { writer: this.#open, number, records, positions });
@@ -40,25 +52,32 @@ export class Writer {
     }
   }
 
-  async #reopen(memberId: string): Promise<void> {
+  /** Also replaces a writer that was opened before its member had joined. */
+  async #ensureOpen(memberId: string): Promise<void> {
+    if (this.#closed)
+      throw new TaffrailError("the producer is closed", "FAILED_PRECONDITION", "CLIENT_CLOSED");
+    if (this.#open && this.#memberId === memberId) return;
     const { name, timeoutMs } = this.options;
     const request = { groupId: this.groupId, name, timeoutMs, memberId, replaces: this.#replaces };
-    try {
-      const { writer } = await this.connection.callOften(openWriter, request);
-      [this.#open, this.#number, this.#replaces] = [writer, 0, writer?.producerId ?? 0n];
-    } catch (thrown) {
-      throw notCommitted(asFailure(thrown));
-    }
+    const { writer } = await this.connection.callOften(openWriter, request);
+    [this.#open, this.#number, this.#replaces] = [writer, 0, writer?.producerId ?? 0n];
+    this.#memberId = memberId;
+    this.registry.add(this);
+  }
+
+  #forget(): void {
+    this.#open = undefined;
+    this.registry.delete(this);
   }
 
   /** Resolves if the transaction is committed despite the error. */
   async #settle(number: number, error: TaffrailError): Promise<void> {
     if (error.reason === "TRANSACTION_ABORTED") {
-      this.#open = undefined;
+      this.#forget();
       throw withOutcome(error, false);
     }
     if (error.reason === "UNKNOWN_PRODUCER" && !error.maybeStored) {
-      this.#open = undefined; // forgotten before the first attempt
+      this.#forget(); // forgotten before the first attempt
       throw notCommitted(error);
     }
     const committed = await this.#drop().catch(() => undefined);
@@ -69,7 +88,7 @@ export class Writer {
   /** Closes the open writer, and resolves with the number of its committed transactions. */
   async #drop(): Promise<number> {
     const writer = this.#open;
-    this.#open = undefined;
+    this.#forget();
     return (await this.connection.callOften(closeWriter, { writer })).committedCount;
   }
 
@@ -81,6 +100,22 @@ export class Writer {
       if (!["UNKNOWN_PRODUCER", "CLIENT_CLOSED"].includes(asFailure(error).reason)) throw error;
     }
   }
+
+  /** Closes writers if the cluster answers soon. A commit in progress is committed first, or aborted. */
+  static async closeBriefly(writers: Iterable<Writer>): Promise<void> {
+    const deadline = performance.now() + CLOSE_MS;
+    for (const each of writers) {
+      const [writer, leftMs] = [each.#open, deadline - performance.now()];
+      each.#closed = true;
+      if (writer && leftMs > 0)
+        await each.connection.callOften(closeWriter, { writer }, leftMs).catch(() => {});
+      each.registry.delete(each);
+    }
+  }
+}
+
+function failUncommitted(thrown: unknown): never {
+  throw notCommitted(asFailure(thrown));
 }
 
 export function tooLarge(metadata: Readonly<Record<string, string>>): TaffrailError {

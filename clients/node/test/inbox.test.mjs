@@ -63,3 +63,13 @@ test("a release is repeated until it is stored", () => {
   respond({ committed: [at(1)] });
   assert.equal(inbox.holdings.size, 0);
 });
+
+test("an abort keeps the records of other partitions", () => {
+  respond({ changes: { assigned: [{ ...at(0), partition: 1 }] } });
+  deliver(0);
+  deliver(1);
+  respond({ next: { ...at(8), partition: 1 } }, [{ offset: 7 }]);
+  inbox.take();
+  inbox.rewind();
+  assert.deepEqual(drain(), [7]);
+});

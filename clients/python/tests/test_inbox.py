@@ -121,3 +121,14 @@ class TransactionalInboxTest(InboxCase):
         self.inbox.rewind()
         self.assertTrue(chunk.interrupted)
         self.assertEqual(([1], [], []), (self.sent_as("released"), self.drain(), self.positions()))
+
+    def test_an_abort_keeps_the_records_of_other_partitions(self) -> None:
+        other = api.GroupPosition(topic="t", partition=1, grant=1)
+        self.inbox.on_response(api.ConsumeResponse(changes={"assigned": [other]}), [])
+        self.deliver(0)
+        other.position.offset = 8
+        record = Record("t", 1, 7, None, None, (), 0, 0, 0)
+        self.inbox.on_response(api.ConsumeResponse(next=other), [record])
+        self.inbox.take().given = 1
+        self.inbox.rewind()
+        self.assertEqual(([0], [7]), (self.sent_as("released"), self.drain()))

@@ -49,6 +49,10 @@ class OutcomeTest(unittest.TestCase):
         self.assertEqual(("TRANSACTION_ABORTED", False), aborted)
         self.assertEqual(("UNAVAILABLE", True), self.outcome(SILENCE, SILENCE))
 
+    def test_a_writer_that_cannot_be_opened_aborts_the_transaction(self) -> None:
+        self.outcome(SILENCE, SILENCE, SILENCE)
+        self.assertEqual(("TRANSACTION_ABORTED", False), self.commit())
+
     def test_a_forgotten_writer_is_replaced(self):
         forgotten = TaffrailError("unknown", "FAILED_PRECONDITION", "UNKNOWN_PRODUCER")
         opened = api.OpenWriterResponse(writer={"producer_id": -8})

@@ -147,6 +147,13 @@ class TransactionalProducer:
     def __init__(self, writer: Writer) -> None:
         self._writer = writer
 
+    def fence(self) -> None:
+        """Takes the producer's name now. Earlier instances commit nothing afterwards.
+
+        Call it before you read your state with `until_end`, which then has all their commits.
+        """
+        run(self._writer.fence())
+
     @contextlib.contextmanager
     def transaction(self) -> Iterator[Transaction]:
         """Commits at the end of a `with` block, and aborts if the block raises.
@@ -156,7 +163,8 @@ class TransactionalProducer:
 
         Raises:
             TaffrailError: Nothing is committed, unless `maybe_stored` is true. After
-                TRANSACTION_ABORTED, the same transaction may succeed.
+                TRANSACTION_ABORTED, the same transaction may succeed. A loop over a consumer can
+                go on in both cases.
         """
         transaction = Transaction()
         try:
@@ -237,8 +245,8 @@ class Client:
         Args:
             group: Name of any group, or a consumer with `auto_commit=False` whose records the
                 transactions commit. That consumer then has no `commit`, `seek` and `run`.
-            name: Name of which only one producer in the group may write. The first commit of a
-                later one fences this one.
+            name: Name of which only one producer in the group may write. A later one takes it
+                with `fence`, or else with its first commit.
             timeout: Seconds after which the cluster aborts a commit that was interrupted.
         """
         return TransactionalProducer(self._session.writer(group, name, timeout))

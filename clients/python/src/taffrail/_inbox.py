@@ -307,14 +307,17 @@ class Inbox:
                 self._release(partition)
 
     def rewind(self) -> None:
-        """Releases all partitions. They return under new grants, at the group's positions."""
-        if self.current:
-            self.current.interrupted = True
-        self.current = None
-        self._spans.clear()
-        for partition in list(self.partitions.values()):
+        """Releases the transaction's partitions. They return at the group's positions.
+
+        The others keep their records, so an input that always fails cannot starve them.
+        """
+        self._extend_span()
+        spans, self._spans = self._spans, {}
+        for partition in spans:
+            if self._interrupt(partition):
+                self.current = None
             partition.revoked = True
-            if not partition.released and not self.leaving:
+            if self.holds(partition) and not partition.released and not self.leaving:
                 self._release(partition)
 
 

@@ -72,12 +72,19 @@ class Writer:
         self._writer: api.Writer | None = None
         self._number = 0
 
+    def fence(self) -> Steps[None]:
+        Process.require(self._connection.forks)
+        if not self._terms.name:
+            raise ValueError("fence() needs a producer with a name")
+        yield from result_of(in_thread(self._fence))
+
     def commit(self, transaction: Transaction) -> Steps[None]:
         Process.require(self._connection.forks)
         request = transaction._end()
         spans = self._source.spans() if self._source else []
         request.positions.extend(span.to_proto() for span in spans)
-        if not request.records and not spans:
+        lacks_name = self._terms.name and not self._terms.replaces
+        if not request.records and not spans and not lacks_name:
             return
         try:
             yield from result_of(in_thread(lambda: self._commit(request)))
@@ -109,9 +116,18 @@ class Writer:
         stub = TransactionServiceStub
         return self._connection.call(stub, method, request, changes, timeout, line)
 
+    def _fence(self) -> None:
+        with self._lock:
+            self._open()
+
     def _commit(self, request: api.TransactRequest) -> None:
         with self._lock:
-            request.writer.CopyFrom(self._writer or self._open())
+            try:
+                request.writer.CopyFrom(self._open())
+            except TaffrailError as error:
+                raise _not_committed(error) from None
+            if not request.records and not request.positions:
+                return
             request.number = self._number
             try:
                 self._call(request)
@@ -121,8 +137,12 @@ class Writer:
                 self._settle(request, error)
 
     def _open(self) -> api.Writer:
-        if self._source:
-            self._terms.member_id = self._source.terms.membership.member_id
+        """Returns the open writer. Replaces one that was opened before its member had joined."""
+        member_id = self._source.terms.membership.member_id if self._source else ""
+        if self._writer and self._terms.member_id == member_id:
+            return self._writer
+        self._drop()
+        self._terms.member_id = member_id
         writer: api.Writer = self._call(self._terms).writer
         self._writer, self._number, self._terms.replaces = writer, 0, writer.producer_id
         self._registry.add(self)

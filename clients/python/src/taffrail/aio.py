@@ -131,6 +131,9 @@ class TransactionalProducer:
     def __init__(self, writer: Writer) -> None:
         self._writer = writer
 
+    async def fence(self) -> None:
+        await run_async(self._writer.fence())
+
     @contextlib.asynccontextmanager
     async def transaction(self) -> AsyncIterator[Transaction]:
         transaction = Transaction()

@@ -117,6 +117,8 @@ final class JavaAdapter {
                 ClientSettings.of(command.get("bootstrap").asText())
                         .withConnectTimeout(
                                 Duration.ofMillis(options.path("connectTimeoutMs").asInt(10_000)))
+                        .withRequestTimeout(
+                                Duration.ofMillis(options.path("requestTimeoutMs").asInt(30_000)))
                         .withCredentials(
                                 new Credentials(
                                         file.apply("tlsCa"),
@@ -168,6 +170,10 @@ final class JavaAdapter {
                         writer ->
                                 client.newTransactionalProducer(
                                         command.get("group").asText(), settings));
+        if (command.has("fence")) {
+            producer.fence();
+            return;
+        }
         try {
             for (JsonNode json : command.get("records")) {
                 producer.send(

@@ -14,6 +14,7 @@ import io.taffrail.client.RetrySettings;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.TransactionSettings;
 import io.taffrail.client.TransactionalProducer;
 import io.taffrail.model.LogError;
 import java.io.PrintStream;
@@ -68,7 +69,13 @@ final class JavaMember {
             consumer = member;
             stopper.complete(member::wakeup);
             if (terms.has("output")) {
-                try (TransactionalProducer producer = client.newTransactionalProducer(member)) {
+                TransactionSettings named =
+                        TransactionSettings.defaults().withName(terms.path("name").asText(""));
+                try (TransactionalProducer producer =
+                        client.newTransactionalProducer(member, named)) {
+                    if (terms.has("name")) {
+                        producer.fence();
+                    }
                     while (!stopped) {
                         transform(member.poll(Duration.ofSeconds(1)), producer);
                     }
@@ -92,7 +99,7 @@ final class JavaMember {
         } catch (IllegalStateException e) { // of the handler
             producer.abort();
         } catch (TaffrailException e) {
-            if (!e.is(LogError.TRANSACTION_ABORTED)) {
+            if (!e.is(LogError.TRANSACTION_ABORTED) && !e.maybeStored()) {
                 throw e;
             }
             producer.abort();
@@ -152,6 +159,7 @@ final class JavaMember {
                 PartitionRef.of(terms.get("topic").asText(), command.path("partition").asInt());
         switch (command.get("op").asText()) {
             case "release" -> released.countDown();
+            case "commit" -> consumer.commit();
             case "pause" -> consumer.pause(List.of(partition));
             case "resume" -> consumer.resume(List.of(partition));
             case "seek" ->

@@ -36,6 +36,7 @@ import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.WriterDescription;
 import io.taffrail.model.batch.Partitioner;
 import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.node.StubTransactions;
 import io.taffrail.workload.Deadline;
 import java.util.ArrayList;
 import java.util.List;
@@ -246,6 +247,11 @@ final class Judge {
                 ResetGroupOffsetsRequest.newBuilder().setGroupId(group).setTopic(topic);
         request.getToBuilder().getPositionBuilder().setOffset(offset);
         patiently(() -> groups().resetGroupOffsets(request.build()));
+    }
+
+    /** Returns a writer of transactions that stay open. */
+    StubTransactions stubs(String topic) {
+        return new StubTransactions(channel.get(), topic);
     }
 
     List<WriterDescription> writers(String group) throws Exception {

@@ -67,6 +67,11 @@ final class Member {
         client.call(op, "member", name, "partition", partition, "offset", offset);
     }
 
+    /** Calls seek or commit for the first partition, and returns the reason of the error. */
+    String refusalOf(String op, long offset) {
+        return client.reasonOf(op, "member", name, "partition", 0, "offset", offset);
+    }
+
     /** Waits until the member ends by itself, and returns the reason of its error. */
     String failure() {
         return end.join().path("error").path("reason").asText("no error");

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.conformance;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.taffrail.api.v1.Writer;
 import io.taffrail.api.v1.WriterDescription;
+import io.taffrail.node.StubTransactions;
 import io.taffrail.workload.Deadline;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -228,5 +231,143 @@ record TransactionCases(Run run) {
         Client.succeeded(committing);
         Client.succeeded(transact(client, "w", "d"));
         assertReadable(run.name(), 0, "a", "b", "c", "d");
+    }
+
+    private static List<String> valuesOf(List<JsonNode> records) {
+        return records.stream()
+                .map(each -> new String(Json.bytes(each.get("value")), UTF_8))
+                .toList();
+    }
+
+    private List<WriterDescription> openWriters() throws Exception {
+        return run.judge().writers(run.name()).stream()
+                .filter(writer -> writer.getClosedCause().isEmpty())
+                .toList();
+    }
+
+    @Case
+    void aWriterFencesFirstAndThenReadsItsState() throws Exception {
+        Client client = run.begin(1);
+        Client.succeeded(transact(client, "stalled")); // an empty commit takes the name too
+        Client.succeeded(transact(client, "old", "1"));
+
+        client.call("transact", "writer", run.name() + "new", "name", "only", "fence", true);
+
+        assertThat(valuesOf(client.read())).containsExactly("1");
+        for (String earlier : List.of("old", "stalled")) {
+            assertThat(reasonOf(transact(client, earlier, "lost")))
+                    .isEqualTo("TRANSACTION_ABORTED");
+            assertThat(reasonOf(transact(client, earlier, "lost"))).isEqualTo("PRODUCER_FENCED");
+        }
+        Client.succeeded(transact(client, "new", "2"));
+        assertThat(valuesOf(client.read())).containsExactly("1", "2");
+        assertThat(valuesOf(client.read("start", -1))).containsExactly("2");
+        assertThat(valuesOf(client.read("start", -2))).containsExactly("1", "2");
+        assertThat(client.reasonOf("transact", "writer", run.name() + "nameless", "fence", true))
+                .isEqualTo("HANDLER");
+    }
+
+    @Case
+    void aMemberWithANameFencesBeforeItsFirstInput() throws Exception {
+        run.judge().create(output(), 1);
+        Client client = run.begin(1);
+        Client.succeeded(transact(client, "old", "hold"));
+
+        Member member = client.join("output", output(), "name", "only");
+        member.awaitHeld();
+
+        assertThat(reasonOf(transact(client, "old", "lost"))).isEqualTo("TRANSACTION_ABORTED");
+        member.release();
+        assertReadable(output(), 0, "hold");
+        assertThat(openWriters())
+                .map(WriterDescription::getMemberId)
+                .singleElement()
+                .isNotEqualTo("");
+    }
+
+    @Case
+    void aTransactionalMemberCannotSeekOrCommitByHand() throws Exception {
+        run.judge().create(output(), 1);
+        Member member = transform(run.begin(1));
+        append("hold", "flaky", "c");
+        member.awaitHeld();
+
+        assertThat(member.refusalOf("seek", 1)).isEqualTo("HANDLER");
+        assertThat(member.refusalOf("commit", 0)).isEqualTo("HANDLER");
+
+        member.release();
+        assertReadable(output(), 0, "hold", "flaky", "c");
+    }
+
+    @Case
+    void aReadToTheEndWaitsForAnOpenTransaction() throws Exception {
+        Client client = run.begin(1);
+        Client.succeeded(transact(client, "w", "before"));
+        StubTransactions stubs = run.judge().stubs(run.name());
+        Writer open = stubs.begin("aborted");
+        append("behind");
+        stubs.append(open, "aborted");
+
+        var reading = client.start("read");
+        stubs.abort(open); // the leader learns that only at its next question (T8)
+
+        assertThat(valuesOf(Client.succeeded(reading).get("records").valueStream().toList()))
+                .containsExactly("before", "behind");
+    }
+
+    @Case
+    void anInputThatAlwaysAbortsStarvesNoOtherPartition() throws Exception {
+        run.judge().create(output(), 1);
+        Client client = run.begin(6);
+        append("poison");
+        List<String> values = Run.numbered("v", 5);
+        for (int n = 0; n < values.size(); n++) {
+            run.judge().append(run.name(), n + 1, List.of(values.get(n)));
+        }
+
+        Member member = transform(client);
+
+        member.await("the others are committed", () -> run.judge().values(output(), 0).size() >= 5);
+        member.await("the input is repeated", () -> member.events("failed").size() > 1);
+        member.stop();
+        assertThat(run.judge().values(output(), 0)).containsExactlyInAnyOrderElementsOf(values);
+        assertThat(run.judge().committed(run.name())).containsExactly(0L, 1L, 1L, 1L, 1L, 1L);
+    }
+
+    /** Neither the commit nor the closing of its writer is answered in time. */
+    @Case(isLong = true)
+    void aTransactionalMemberOutlivesAnOutage() throws Exception {
+        run.judge().create(output(), 1);
+        Client client = run.begin(1, "requestTimeoutMs", 3_000);
+        Member member = transform(client);
+        append("a");
+        assertReadable(output(), 0, "a");
+        append("hold");
+        member.awaitHeld();
+
+        run.together(run.stage()::holdAnswers);
+        member.release();
+        for (int timeouts = 0; timeouts < 3; timeouts++) {
+            assertThat(reasonOf(transact(client, "w", "lost")))
+                    .as("without a writer")
+                    .isEqualTo("TRANSACTION_ABORTED");
+        }
+        run.together(run.stage()::breakConnections);
+        append("b");
+
+        member.await("the member goes on", () -> run.judge().values(output(), 0).contains("b"));
+        assertReadable(output(), 0, "a", "hold", "b");
+    }
+
+    @Case
+    void closingAClientClosesItsWriters() throws Exception {
+        Client client = run.begin(1);
+        Client.succeeded(transact(client, "w", "a"));
+        client.call("transact", "writer", run.name() + "x", "records", Client.texts(List.of("b")));
+        assertThat(openWriters()).hasSize(2);
+
+        client.close();
+
+        assertThat(openWriters()).isEmpty();
     }
 }
