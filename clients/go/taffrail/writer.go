@@ -4,6 +4,7 @@ package taffrail
 
 import (
 	"context"
+	"math/rand/v2"
 	"time"
 
 	"google.golang.org/grpc"
@@ -26,6 +27,9 @@ type transactionWriter struct {
 
 func newTransactionWriter(c *Client, group string, options TransactionOptions) transactionWriter {
 	terms := &pb.OpenWriterRequest{GroupId: group, Name: options.Name, TimeoutMs: milliseconds(options.Timeout)}
+	if options.Name != "" {
+		terms.InstanceId = rand.Int64() | 1
+	}
 	return transactionWriter{client: c, terms: terms}
 }
 

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { randomBytes } from "node:crypto";
 import type { Connection } from "./connection.js";
 import { asFailure, isPassing, TaffrailError, withOutcome } from "./errors.js";
 import type { GroupPosition } from "./generated/taffrail/v1/group_service_pb.js";
@@ -20,6 +21,7 @@ export class Writer {
   #replaces = 0n;
   #memberId = "";
   #closed = false;
+  readonly #instanceId = randomBytes(8).readBigInt64BE() | 1n;
 
   constructor(
     private readonly connection: Connection,
@@ -59,7 +61,8 @@ export class Writer {
     if (this.#open && this.#memberId === memberId) return;
     const { name, timeoutMs } = this.options;
     const request = { groupId: this.groupId, name, timeoutMs, memberId, replaces: this.#replaces };
-    const { writer } = await this.connection.callOften(openWriter, request);
+    const instanceId = name ? this.#instanceId : 0n;
+    const { writer } = await this.connection.callOften(openWriter, { ...request, instanceId });
     [this.#open, this.#number, this.#replaces] = [writer, 0, writer?.producerId ?? 0n];
     this.#memberId = memberId;
     this.registry.add(this);

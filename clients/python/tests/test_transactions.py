@@ -53,6 +53,15 @@ class OutcomeTest(unittest.TestCase):
         self.outcome(SILENCE, SILENCE, SILENCE)
         self.assertEqual(("TRANSACTION_ABORTED", False), self.commit())
 
+    def test_a_named_producer_keeps_its_instance_id(self) -> None:
+        connection = ScriptedConnection(SILENCE, SILENCE, SILENCE)
+        self.writer = Writer(connection, api.OpenWriterRequest(name="n"), None, set())
+        self.commit()
+        self.commit()
+        first, *_, last = connection.requests
+        self.assertNotEqual(0, first.instance_id)
+        self.assertEqual(first.instance_id, last.instance_id)
+
     def test_a_forgotten_writer_is_replaced(self):
         forgotten = TaffrailError("unknown", "FAILED_PRECONDITION", "UNKNOWN_PRODUCER")
         opened = api.OpenWriterResponse(writer={"producer_id": -8})

@@ -2,6 +2,7 @@
 """Transactions: their buffer, and the writer that commits them (PROTOCOL.md)."""
 
 import contextlib
+import secrets
 import threading
 from typing import Any
 
@@ -66,6 +67,8 @@ class Writer:
         self._connection = connection
         self._line = Line(connection)
         self._terms = terms
+        if terms.name:
+            terms.instance_id = secrets.randbits(63) | 1
         self._source = source
         self._registry = registry
         self._lock = threading.Lock()  # held during calls, because each number is for one request

@@ -9,6 +9,7 @@ import io.taffrail.client.TransactionalProducer;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.client.group.TransactionInput;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,7 @@ public final class ReopeningProducer implements TransactionalProducer {
     private final Optional<TransactionInput> input;
     private final TransactionSettings settings;
     private final Runnable onClose;
+    private final long instanceId;
     private WriterSession session; // null until it is needed
 
     /**
@@ -45,6 +47,7 @@ public final class ReopeningProducer implements TransactionalProducer {
         this.input = input;
         this.settings = settings;
         this.onClose = onClose;
+        this.instanceId = settings.name().isEmpty() ? 0 : new SecureRandom().nextLong() | 1;
     }
 
     @Override
@@ -111,6 +114,7 @@ public final class ReopeningProducer implements TransactionalProducer {
                 OpenWriterRequest.newBuilder()
                         .setGroupId(groupId)
                         .setName(settings.name())
+                        .setInstanceId(instanceId)
                         .setReplaces(lastWriterId)
                         .setMemberId(member)
                         .setTimeoutMs((int) settings.timeout().toMillis())
