@@ -335,20 +335,30 @@ final class LeaderLog implements ReadableLog {
     }
 
     private Start lastRecords(long count, long endOffset, Visibility visible) {
-        LastRecords search =
-                new LastRecords(partition(), visible.aborted(), from -> entriesFrom(from, visible));
         long end = Math.min(endOffset, visible.endOffset());
         try {
-            return new Start.At(search.find(logStartOffset(), end, count));
+            return new Start.At(
+                    repeating(
+                            visible,
+                            view -> lastRecordsIn(view).find(logStartOffset(), end, count)));
         } catch (IOException e) {
-            return new Start.Refused(
-                    ended().orElseGet(() -> Failures.unreadable(partition(), end, e)));
+            return new Start.Refused(forClient(Failures.unreadable(partition(), end, e)));
         }
     }
 
+    private LastRecords lastRecordsIn(Visibility visible) {
+        return new LastRecords(partition(), visible.aborted(), from -> entriesFrom(from, visible));
+    }
+
+    /** Fails at damage only if the next leader can count, so that the last copy stays readable. */
     private Optional<ByteBuffer> entriesFrom(long offset, Visibility visible) throws IOException {
-        if (leader.read(offset, visible.endOffset(), COUNTED_BYTES_AT_ONCE)
-                instanceof LogSlice slice) {
+        LogReadResult result =
+                leader.readVerified(offset, visible.endOffset(), COUNTED_BYTES_AT_ONCE);
+        if (result instanceof LogReadResult.Damaged damaged && leader.yieldsToSoundReplica()) {
+            throw new DamagedFileException(
+                    Path.of(partition().directoryName()), damaged.damage().toString());
+        }
+        if (result instanceof LogSlice slice) {
             try (slice) {
                 return Optional.of(slice.copy());
             }
