@@ -6,8 +6,11 @@ import io.taffrail.api.internal.v1.TopicState;
 import io.taffrail.api.v1.Partitioner;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.PartitionerType;
+import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.cluster.TopicEntry;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /** Translator of topics and partitions. */
@@ -63,7 +66,12 @@ final class TopicEntryTranslator {
                         .setRecovering(partition.recovering())
                         .addAllAddingBrokerIds(partition.adding())
                         .addAllRemovingBrokerIds(partition.removing())
-                        .setUncleanEpoch(partition.uncleanEpoch());
+                        .setUncleanEpoch(partition.uncleanEpoch())
+                        .setSalvageEpoch(partition.salvageEpoch());
+        if (partition.loss().isPresent()) {
+            proto.setLossCause(LossTranslator.toProto(partition.loss().get().cause()));
+            partition.loss().get().fromOffset().ifPresent(proto::setLossFromOffset);
+        }
         partition.leader().ifPresent(proto::setLeaderId);
         return proto.build();
     }
@@ -89,6 +97,17 @@ final class TopicEntryTranslator {
                 proto.getRecovering(),
                 proto.getAddingBrokerIdsList(),
                 proto.getRemovingBrokerIdsList(),
-                proto.hasUncleanEpoch() ? proto.getUncleanEpoch() : proto.getLeaderEpoch());
+                proto.hasUncleanEpoch() ? proto.getUncleanEpoch() : proto.getLeaderEpoch(),
+                loss(proto),
+                proto.getSalvageEpoch());
+    }
+
+    private static Optional<PossibleLoss> loss(PartitionState proto) {
+        OptionalLong from =
+                proto.hasLossFromOffset()
+                        ? OptionalLong.of(proto.getLossFromOffset())
+                        : OptionalLong.empty();
+        return LossTranslator.toModel(proto.getLossCause())
+                .map(cause -> new PossibleLoss(cause, from));
     }
 }

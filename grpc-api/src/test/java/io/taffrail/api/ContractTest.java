@@ -36,7 +36,7 @@ class ContractTest {
     /** Pattern for the names of methods that change something, by their first word. */
     private static final String ADMIN_WRITE =
             "(Create|Delete|Alter|Reassign|Elect|Decommission|Unregister|Replace|Add|Remove|Finalize"
-                    + "|Transfer).*";
+                    + "|Transfer|Accept).*";
 
     static Stream<Descriptor> messages() {
         return FILES.stream().flatMap(file -> file.getMessageTypes().stream());
@@ -112,6 +112,7 @@ class ContractTest {
                         "PlanReassignment",
                         "ListReassignments",
                         "ElectLeaders",
+                        "AcceptLoss",
                         "DecommissionBroker",
                         "UnregisterBroker",
                         "ReplaceDisk",

@@ -18,14 +18,18 @@ import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.PartitionerType;
+import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.cluster.TopicEntry;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -134,6 +138,14 @@ class MetadataTranslatorTest {
                                         factor));
     }
 
+    private static Optional<PossibleLoss> loss(int number) {
+        OptionalLong from = number < 0 ? OptionalLong.empty() : OptionalLong.of(number);
+        return Stream.of(PossibleLoss.Cause.values())
+                .skip(number & 7)
+                .findFirst()
+                .map(cause -> new PossibleLoss(cause, from));
+    }
+
     private static Arbitrary<PartitionEntry> partitions() {
         Arbitrary<ReplicaEntry> replica =
                 Combinators.combine(
@@ -164,7 +176,9 @@ class MetadataTranslatorTest {
                                         number % 2 == 0,
                                         others,
                                         isr,
-                                        number >>> 1));
+                                        number >>> 1,
+                                        loss(number),
+                                        number >>> 2));
     }
 
     private static io.taffrail.api.internal.v1.MetadataChange.Builder change() {

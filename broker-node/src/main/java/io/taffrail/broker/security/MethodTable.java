@@ -23,6 +23,7 @@ import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ShareServiceGrpc;
+import io.taffrail.api.internal.v1.StorageServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.ConsumeOpen;
@@ -219,6 +220,7 @@ final class MethodTable {
         Stream.of(
                         AdminServiceGrpc.getReassignPartitionsMethod(),
                         AdminServiceGrpc.getElectLeadersMethod(),
+                        AdminServiceGrpc.getAcceptLossMethod(),
                         AdminServiceGrpc.getDecommissionBrokerMethod(),
                         AdminServiceGrpc.getUnregisterBrokerMethod(),
                         AdminServiceGrpc.getReplaceDiskMethod(),
@@ -248,6 +250,7 @@ final class MethodTable {
                         ProgressServiceGrpc.getServiceDescriptor(),
                         QuorumServiceGrpc.getServiceDescriptor(),
                         ReplicaServiceGrpc.getServiceDescriptor(),
+                        StorageServiceGrpc.getServiceDescriptor(),
                         ShareServiceGrpc.getServiceDescriptor())
                 .forEach(method -> entries.put(method.getFullMethodName(), nodesOnly));
     }

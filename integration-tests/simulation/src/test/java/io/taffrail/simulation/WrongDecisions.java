@@ -158,6 +158,8 @@ final class WrongDecisions {
                 entry.recovering(),
                 entry.adding(),
                 entry.removing(),
-                entry.uncleanEpoch());
+                entry.uncleanEpoch(),
+                entry.loss(),
+                entry.salvageEpoch());
     }
 }

@@ -70,7 +70,9 @@ class WrongLeaderState extends LeaderState {
                 before.recovering(),
                 before.adding(),
                 before.removing(),
-                before.uncleanEpoch());
+                before.uncleanEpoch(),
+                before.loss(),
+                before.salvageEpoch());
     }
 
     static WrongLeaderState countsProposedMembers(LeadershipStart start) {

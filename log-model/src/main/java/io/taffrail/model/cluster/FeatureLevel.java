@@ -65,6 +65,12 @@ public final class FeatureLevel {
      */
     public static final int ABORTS_ON_DISK = 4;
 
+    /**
+     * Level at which the metadata keeps a {@link PossibleLoss}, suspects that lost durable bytes
+     * wait for an operator, and an operator can accept a loss (I10).
+     */
+    public static final int LOSSES = 4;
+
     /** Highest level that this software supports. */
     public static final int MAX = 4;
 

@@ -26,6 +26,9 @@ import java.util.OptionalInt;
  * @param removing brokers whose replicas a reassignment removes
  * @param uncleanEpoch last leader epoch that began with an unclean election, or 0. A leader may
  *     lack committed records only from earlier epochs (I6).
+ * @param loss possible loss that no operator has accepted yet
+ * @param salvageEpoch last leader epoch that began because an operator accepted damage, or 0. Its
+ *     leader first removes the damage from its log (P19).
  */
 public record PartitionEntry(
         TopicId topicId,
@@ -41,7 +44,9 @@ public record PartitionEntry(
         boolean recovering,
         List<Integer> adding,
         List<Integer> removing,
-        int uncleanEpoch) {
+        int uncleanEpoch,
+        Optional<PossibleLoss> loss,
+        int salvageEpoch) {
     public PartitionEntry {
         replicas = List.copyOf(replicas);
         isr = List.copyOf(isr);
@@ -85,7 +90,32 @@ public record PartitionEntry(
                 recovering,
                 adding,
                 removing,
+                0,
+                Optional.empty(),
                 0);
+    }
+
+    /** Returns whether the leader's log is damaged. No sound replica is in sync then (P19). */
+    public boolean hasDamagedLeader() {
+        return leader.isPresent() && hasFault(leader.getAsInt(), ReplicaFault.CORRUPT);
+    }
+
+    /**
+     * Returns whether there is no leader, and no replica that is known to have all committed
+     * records.
+     */
+    public boolean lacksCompleteReplica() {
+        return isr.isEmpty() && elr.stream().allMatch(id -> hasFault(id, ReplicaFault.SUSPECT));
+    }
+
+    /** Returns whether the present epoch began because an operator accepted damage. */
+    public boolean isInSalvageEpoch() {
+        return salvageEpoch > 0 && salvageEpoch == leaderEpoch;
+    }
+
+    /** Returns whether a broker has a replica with this fault. */
+    public boolean hasFault(int brokerId, ReplicaFault fault) {
+        return replicaOn(brokerId).filter(replica -> replica.fault() == fault).isPresent();
     }
 
     /** Returns whether a replica holds committed records that the leader lacks (I6). */

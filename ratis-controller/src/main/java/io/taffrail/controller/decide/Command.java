@@ -296,6 +296,21 @@ public sealed interface Command {
     }
 
     /**
+     * Decision of an operator that partitions continue without the records that they may have lost
+     * (I10).
+     */
+    record AcceptLoss(List<PartitionSelector> partitions) implements Command {
+        public AcceptLoss {
+            partitions = List.copyOf(partitions);
+        }
+
+        @Override
+        public Decision decide(Draft draft) {
+            return AcceptLossDecision.decide(draft, this);
+        }
+    }
+
+    /**
      * Member of a proposed ISR, with its broker epoch at the time when it reached the high
      * watermark.
      */
@@ -336,8 +351,15 @@ public sealed interface Command {
     /**
      * End of a suspect replica's log: epoch of its last entry, empty for an empty log, and log end
      * offset.
+     *
+     * @param shortened true if durable bytes are missing from the log's end or from the journal;
+     *     false for a torn tail
      */
-    record SuspectLog(OptionalInt lastEpoch, long logEndOffset) {}
+    record SuspectLog(OptionalInt lastEpoch, long logEndOffset, boolean shortened) {
+        public SuspectLog(OptionalInt lastEpoch, long logEndOffset) {
+            this(lastEpoch, logEndOffset, false);
+        }
+    }
 
     /**
      * Report of a replica about its fault. {@link ReplicaFault#NONE} means that it is sound again
@@ -352,9 +374,9 @@ public sealed interface Command {
             ReplicaFault fault,
             SuspectLog log)
             implements Command {
-        ReportReplica withFault(ReplicaFault other) {
+        ReportReplica with(ReplicaFault otherFault, SuspectLog otherLog) {
             return new ReportReplica(
-                    topicId, partition, leaderEpoch, brokerId, brokerEpoch, other, log);
+                    topicId, partition, leaderEpoch, brokerId, brokerEpoch, otherFault, otherLog);
         }
 
         @Override

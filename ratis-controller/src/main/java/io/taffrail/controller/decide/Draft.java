@@ -4,6 +4,7 @@ package io.taffrail.controller.decide;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -95,11 +96,19 @@ final class Draft {
     /** Changes a partition like {@link #change}, but with an election that may lose records. */
     void changeUncleanly(
             TopicEntry topic, PartitionEntry partition, Consumer<PartitionDraft> edit) {
-        change(partition, rules(topic).electingUncleanly(), edit);
+        change(
+                partition,
+                rules(topic).electingUncleanly(),
+                edit.andThen(PartitionDraft::byOperator));
+    }
+
+    /** Lets a partition continue without the records that it may have lost. */
+    void acceptLoss(TopicEntry topic, PartitionEntry partition) {
+        change(partition, rules(topic).withoutWaiting(), PartitionDraft::acceptLoss);
     }
 
     private void change(PartitionEntry before, TopicRules rules, Consumer<PartitionDraft> edit) {
-        PartitionDraft draft = new PartitionDraft(before, rules);
+        PartitionDraft draft = new PartitionDraft(before, rules, supports(FeatureLevel.LOSSES));
         edit.accept(draft);
         draft.settle(new Eligibility(image, ledger.slow()), ledger)
                 .ifPresent(after -> putPartition(before, after));

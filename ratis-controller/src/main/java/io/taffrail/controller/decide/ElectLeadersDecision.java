@@ -80,6 +80,12 @@ final class ElectLeadersDecision {
                     && !serves(partition, heirs.get(0))) {
                 return Optional.of(cannotLead(heirs.get(0)));
             }
+            if (draft.supports(FeatureLevel.LOSSES)
+                    && command.leader().isPresent()
+                    && partition.lacksCompleteReplica()
+                    && !partition.hasFault(heirs.get(0), ReplicaFault.LOST)) {
+                return choose(topic, partition); // an election would prefer the best suspect
+            }
             draft.changeUncleanly(topic, partition, change -> change.handTo(heirs));
         } else if (partition.isContradicted()) {
             return choose(topic, partition);
@@ -100,12 +106,7 @@ final class ElectLeadersDecision {
                                     + " replica whose records you want to keep"));
         }
         int wanted = command.leader().getAsInt();
-        boolean isLost =
-                partition
-                        .replicaOn(wanted)
-                        .filter(replica -> replica.fault() == ReplicaFault.LOST)
-                        .isPresent();
-        if (isLost || !serves(partition, wanted)) {
+        if (partition.hasFault(wanted, ReplicaFault.LOST) || !serves(partition, wanted)) {
             return Optional.of(cannotLead(wanted));
         }
         draft.change(topic, partition, change -> change.choose(wanted));

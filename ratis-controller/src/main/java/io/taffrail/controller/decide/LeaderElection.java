@@ -5,6 +5,8 @@ import io.taffrail.controller.decide.Command.SuspectLog;
 import io.taffrail.controller.decide.Eligibility.Fitness;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.PossibleLoss;
+import io.taffrail.model.cluster.PossibleLoss.Cause;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.util.ArrayList;
@@ -12,6 +14,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Election of a partition's leader (P7). Elects the first of these that exists:
@@ -21,7 +24,8 @@ import java.util.Optional;
  *   <li>the first ISR member in assignment order
  *   <li>if the ISR is empty, the first ELR member in assignment order
  *   <li>if the ELR has no member that is not suspect, the suspect with the most records, once all
- *       suspects are available (P17)
+ *       suspects are available (P17). If all have lost durable bytes, only if the topic's settings
+ *       allow it
  *   <li>the last leader, if the topic's settings allow it
  *   <li>any available replica, if the topic's settings allow it
  * </ol>
@@ -31,9 +35,14 @@ final class LeaderElection {
      * Result of an election.
      *
      * @param fromIsr true if the ISR stays as it is; otherwise the leader becomes its only member
-     * @param clean true if the leader holds every committed record
+     * @param loss empty if the leader holds every committed record
      */
-    record Winner(int brokerId, boolean fromIsr, boolean clean) {}
+    record Winner(int brokerId, boolean fromIsr, Optional<PossibleLoss> loss) {
+        static Winner unclean(int brokerId) {
+            return new Winner(
+                    brokerId, false, Optional.of(new PossibleLoss(Cause.UNCLEAN_ELECTION)));
+        }
+    }
 
     private static final Comparator<SuspectLog> BY_WHAT_IT_HAS =
             Comparator.comparingInt((SuspectLog log) -> log.lastEpoch().orElse(-1))
@@ -60,12 +69,13 @@ final class LeaderElection {
      */
     Optional<Winner> elect(List<Integer> favoured) {
         Optional<Winner> winner =
-                fittest(partition.isr(), favoured).map(id -> new Winner(id, true, true));
+                fittest(partition.isr(), favoured)
+                        .map(id -> new Winner(id, true, Optional.empty()));
         if (winner.isPresent() || !partition.isr().isEmpty()) {
             return winner;
         }
         return fittest(partition.elr(), favoured)
-                .map(id -> new Winner(id, false, true))
+                .map(id -> new Winner(id, false, Optional.empty()))
                 .or(this::bestSuspect)
                 .or(this::lastLeader)
                 .or(() -> anyone(favoured));
@@ -108,13 +118,22 @@ final class LeaderElection {
         if (suspects.isEmpty() || !suspects.stream().allMatch(eligibility::serves)) {
             return Optional.empty();
         }
+        // A member with only a torn tail has what it acknowledged, and the best one has no less.
+        boolean shortened = suspects.stream().map(this::logOf).allMatch(SuspectLog::shortened);
+        if (shortened && !rules.lastLeaderRecovers() && !rules.uncleanElection()) {
+            return Optional.empty();
+        }
         ReplicaEntry best = suspects.get(0);
         for (ReplicaEntry replica : suspects) {
             if (BY_WHAT_IT_HAS.compare(logOf(replica), logOf(best)) > 0) {
                 best = replica;
             }
         }
-        return Optional.of(unclean(best));
+        PossibleLoss loss =
+                new PossibleLoss(
+                        shortened ? Cause.SHORT_LOG : Cause.TORN_TAIL,
+                        OptionalLong.of(logOf(best).logEndOffset()));
+        return Optional.of(new Winner(best.brokerId(), false, Optional.of(loss)));
     }
 
     private boolean isSuspect(int brokerId) {
@@ -165,6 +184,6 @@ final class LeaderElection {
     }
 
     private static Winner unclean(ReplicaEntry replica) {
-        return new Winner(replica.brokerId(), false, false);
+        return Winner.unclean(replica.brokerId());
     }
 }

@@ -3,6 +3,7 @@ package io.taffrail.controller.decide;
 
 import io.taffrail.controller.decide.LeaderElection.Winner;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.util.ArrayList;
@@ -25,6 +26,7 @@ import java.util.function.UnaryOperator;
 final class PartitionDraft {
     private final PartitionEntry from;
     private final TopicRules rules;
+    private final boolean marksLosses;
     private final Set<Integer> isr;
     private final Set<Integer> withoutClaim = new TreeSet<>();
     private List<ReplicaEntry> replicas;
@@ -34,9 +36,12 @@ final class PartitionDraft {
     private boolean recovering;
     private boolean bumpAnyway;
     private boolean electedUncleanly;
+    private boolean byOperator;
+    private boolean salvages;
+    private Optional<PossibleLoss> loss;
     private Optional<Winner> chosen = Optional.empty();
 
-    PartitionDraft(PartitionEntry from, TopicRules rules) {
+    PartitionDraft(PartitionEntry from, TopicRules rules, boolean marksLosses) {
         this.from = from;
         this.rules = rules;
         this.isr = new LinkedHashSet<>(from.isr());
@@ -44,6 +49,8 @@ final class PartitionDraft {
         this.adding = from.adding();
         this.removing = from.removing();
         this.recovering = from.recovering();
+        this.marksLosses = marksLosses;
+        this.loss = from.loss();
     }
 
     /** Removes a broker from the ISR. It joins the ELR by the usual rule. */
@@ -133,7 +140,32 @@ final class PartitionDraft {
      */
     void choose(int brokerId) {
         dropAllClaims();
-        chosen = Optional.of(new Winner(brokerId, false, false));
+        byOperator();
+        chosen = Optional.of(Winner.unclean(brokerId));
+    }
+
+    /** Leaves an unclean election without a mark, because an operator asked for it. */
+    void byOperator() {
+        byOperator = true;
+    }
+
+    /** Marks the partition until an operator accepts the loss (I10). */
+    void mayHaveLost(PossibleLoss found) {
+        if (marksLosses) {
+            loss = Optional.of(loss.map(found::and).orElse(found));
+        }
+    }
+
+    /**
+     * Removes the mark. A damaged leader gets a new epoch, in which it removes its damage (P19).
+     */
+    void acceptLoss() {
+        byOperator();
+        salvages = true;
+        loss = Optional.empty();
+        if (from.hasDamagedLeader()) {
+            choose(from.leader().getAsInt());
+        }
     }
 
     /** Removes all replicas from ISR and ELR. */
@@ -147,6 +179,9 @@ final class PartitionDraft {
      * leader's log, so they have to follow the new one before they rejoin the ISR.
      */
     void succeed(int suspect, int heir) {
+        if (!from.isr().contains(heir) && !from.elr().contains(heir)) {
+            mayHaveLost(new PossibleLoss(PossibleLoss.Cause.UNCLEAN_ELECTION));
+        }
         dropAllClaims();
         withoutClaim.remove(heir);
         isr.add(heir);
@@ -255,13 +290,16 @@ final class PartitionDraft {
             return with(leader, isr, elr(isr), List.of(), recovering);
         }
         List<Integer> alone = List.of(winner.brokerId());
-        if (winner.clean()) {
+        if (winner.loss().isEmpty()) {
             proposeIsr(alone);
             completeMove();
             return with(leader, isr, elr(isr), List.of(), recovering);
         }
         fault(winner.brokerId(), ReplicaFault.NONE); // its log defines the partition from now on
         electedUncleanly = true;
+        if (!byOperator) {
+            mayHaveLost(winner.loss().get());
+        }
         return with(leader, alone, List.of(), List.of(), true);
     }
 
@@ -338,12 +376,18 @@ final class PartitionDraft {
                 recoveringNow,
                 adding,
                 removing,
-                from.uncleanEpoch());
+                from.uncleanEpoch(),
+                loss,
+                from.salvageEpoch());
     }
 
     private PartitionEntry bumped(PartitionEntry to) {
         boolean leaderChanged = !to.leader().equals(from.leader());
-        int leaderEpoch = from.leaderEpoch() + (leaderChanged ? 1 : 0);
+        boolean salvaged =
+                salvages
+                        && electedUncleanly
+                        && from.hasFault(to.leader().getAsInt(), ReplicaFault.CORRUPT);
+        int leaderEpoch = from.leaderEpoch() + (leaderChanged || salvaged ? 1 : 0);
         return new PartitionEntry(
                 to.topicId(),
                 to.partition(),
@@ -358,6 +402,8 @@ final class PartitionDraft {
                 to.recovering(),
                 to.adding(),
                 to.removing(),
-                electedUncleanly ? leaderEpoch : from.uncleanEpoch());
+                electedUncleanly ? leaderEpoch : from.uncleanEpoch(),
+                loss,
+                salvaged ? leaderEpoch : from.salvageEpoch());
     }
 }

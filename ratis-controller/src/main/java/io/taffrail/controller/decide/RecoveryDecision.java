@@ -291,7 +291,9 @@ public final class RecoveryDecision {
                 false,
                 adding,
                 removing,
-                known.map(PartitionEntry::uncleanEpoch).orElse(0));
+                known.map(PartitionEntry::uncleanEpoch).orElse(0),
+                known.flatMap(PartitionEntry::loss),
+                0);
     }
 
     /**

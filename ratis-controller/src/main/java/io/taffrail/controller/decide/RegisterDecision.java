@@ -11,6 +11,7 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.cluster.TopicEntry;
@@ -262,6 +263,10 @@ final class RegisterDecision {
                     } else if (lostNothing(claim, draft.rules(topic), replica)
                             && !yieldsAfterFailure(draft.rules(topic), partition, replica)) {
                         change.leaveIsr(command.brokerId());
+                        if (failedUnflushed(draft.rules(topic), replica)
+                                && partition.elr().contains(command.brokerId())) {
+                            change.mayHaveLost(new PossibleLoss(PossibleLoss.Cause.FAILED_DISK));
+                        }
                     } else {
                         change.dropClaim(command.brokerId());
                     }
@@ -328,9 +333,13 @@ final class RegisterDecision {
     private boolean yieldsAfterFailure(
             TopicRules rules, PartitionEntry partition, ReplicaEntry replica) {
         return draft.supports(FeatureLevel.DIRECTORY_RETURN)
-                && wasOffline(replica.directoryId())
-                && !(rules.flushOnCommit() && replica.flushProven())
+                && failedUnflushed(rules, replica)
                 && partition.isr().size() + partition.elr().size() > 1;
+    }
+
+    private boolean failedUnflushed(TopicRules rules, ReplicaEntry replica) {
+        return wasOffline(replica.directoryId())
+                && !(rules.flushOnCommit() && replica.flushProven());
     }
 
     private Optional<DirectoryClaim> claim(DirectoryId directory) {

@@ -2,15 +2,18 @@
 package io.taffrail.controller.decide;
 
 import io.taffrail.controller.decide.Command.ReportReplica;
+import io.taffrail.controller.decide.Command.SuspectLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -40,7 +43,12 @@ final class ReportReplicaDecision {
         boolean isUnknown =
                 report.fault() == ReplicaFault.CONTRADICTS
                         && !draft.supports(FeatureLevel.CONTRADICTIONS);
-        return isUnknown ? report.withFault(ReplicaFault.CORRUPT) : report;
+        SuspectLog log = report.log();
+        return report.with(
+                isUnknown ? ReplicaFault.CORRUPT : report.fault(),
+                draft.supports(FeatureLevel.LOSSES)
+                        ? log
+                        : new SuspectLog(log.lastEpoch(), log.logEndOffset()));
     }
 
     private Decision decide() {
@@ -55,7 +63,7 @@ final class ReportReplicaDecision {
                             "broker " + report.brokerId() + " has no replica of this partition"));
         }
         PartitionEntry partition = found.get();
-        if (report.leaderEpoch() != partition.leaderEpoch()) {
+        if (report.leaderEpoch() != partition.leaderEpoch() && !countsInAnyEpoch()) {
             return draft.refuse(
                     Draft.staleEpoch(
                             "leader epoch", report.leaderEpoch(), partition.leaderEpoch()));
@@ -64,11 +72,20 @@ final class ReportReplicaDecision {
         return draft.accept(new Reply.Reported(!isMember(current(), report.brokerId())));
     }
 
+    /**
+     * Returns whether a broker that is starting reports lost bytes. After a refusal it would be
+     * unfenced, and could be elected as if it had all records.
+     */
+    private boolean countsInAnyEpoch() {
+        return report.log().shortened()
+                && draft.image().broker(report.brokerId()).orElseThrow().fenced();
+    }
+
     private void record(PartitionEntry partition) {
         switch (report.fault()) {
             case NONE -> whole(partition);
             case LOST -> change(partition, true);
-            case CORRUPT -> change(partition, !othersWithClaim(partition).isEmpty());
+            case CORRUPT -> corrupt(partition);
             case SUSPECT -> {
                 if (partition.isLedBy(report.brokerId()) && partition.isContradicted()) {
                     yieldTo(heir(partition), partition);
@@ -78,6 +95,32 @@ final class ReportReplicaDecision {
             }
             case CONTRADICTS -> contradicts(partition);
         }
+    }
+
+    /**
+     * Marks the replica as damaged. If the last member lacks the end of its log, a follower can
+     * copy all the rest and take over. Only the mark shows the loss then.
+     */
+    private void corrupt(PartitionEntry partition) {
+        boolean last = othersWithClaim(partition).isEmpty();
+        boolean shortened = isShortened(partition);
+        change(partition, !last);
+        if (last && shortened && isMember(partition, report.brokerId())) {
+            PossibleLoss loss =
+                    new PossibleLoss(
+                            PossibleLoss.Cause.SHORT_LOG,
+                            OptionalLong.of(report.log().logEndOffset()));
+            draft.change(topic().topic(), current(), change -> change.mayHaveLost(loss));
+        }
+    }
+
+    /** Also considers the replica's earlier report, because a broker forgets it at a restart. */
+    private boolean isShortened(PartitionEntry partition) {
+        return report.log().shortened()
+                || draft.ledger()
+                        .suspect(partition, report.brokerId())
+                        .filter(SuspectLog::shortened)
+                        .isPresent();
     }
 
     private void whole(PartitionEntry partition) {
@@ -135,8 +178,14 @@ final class ReportReplicaDecision {
      */
     private void suspect(PartitionEntry partition) {
         boolean member = isMember(partition, report.brokerId());
-        if (member) {
-            draft.ledger(draft.ledger().withSuspect(partition, report.brokerId(), report.log()));
+        boolean shortened = isShortened(partition);
+        if (member
+                || (shortened
+                        && draft.ledger().suspect(partition, report.brokerId()).isPresent())) {
+            SuspectLog log =
+                    new SuspectLog(
+                            report.log().lastEpoch(), report.log().logEndOffset(), shortened);
+            draft.ledger(draft.ledger().withSuspect(partition, report.brokerId(), log));
         }
         boolean soundOnesAreLeft =
                 othersWithClaim(partition).stream()

@@ -41,6 +41,11 @@ record TopicRules(
         return new TopicRules(flushOnCommit, true, lastLeaderRecovers, minIsr);
     }
 
+    /** Returns the same rules, but with {@code recovery=last-leader}. */
+    TopicRules withoutWaiting() {
+        return new TopicRules(flushOnCommit, uncleanElection, true, minIsr);
+    }
+
     /** Returns the defaults for these settings by name. Skips unknown names and invalid values. */
     static TopicDefaults defaultsNamed(Map<String, String> configs) {
         Map<TopicSetting, String> values = new EnumMap<>(TopicSetting.class);

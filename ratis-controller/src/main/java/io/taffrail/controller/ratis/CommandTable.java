@@ -132,6 +132,11 @@ final class CommandTable {
                 (entry, command) -> entry.setElectLeaders(MoveCommands.toProto(command)),
                 entry -> MoveCommands.toModel(entry.getElectLeaders()));
         add(
+                Command.AcceptLoss.class,
+                CommandCase.ACCEPT_LOSS,
+                (entry, command) -> entry.setAcceptLoss(MoveCommands.toProto(command)),
+                entry -> MoveCommands.toModel(entry.getAcceptLoss()));
+        add(
                 Command.DecommissionBroker.class,
                 CommandCase.DECOMMISSION_BROKER,
                 (entry, command) -> entry.setDecommissionBroker(MoveCommands.toProto(command)),

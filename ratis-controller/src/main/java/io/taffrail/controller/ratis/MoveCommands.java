@@ -3,6 +3,7 @@ package io.taffrail.controller.ratis;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.TopicIdTranslator;
+import io.taffrail.api.internal.v1.AcceptLossCommand;
 import io.taffrail.api.internal.v1.DecommissionBrokerCommand;
 import io.taffrail.api.internal.v1.DrainBrokerCommand;
 import io.taffrail.api.internal.v1.ElectLeadersCommand;
@@ -62,6 +63,17 @@ final class MoveCommands {
 
     static Command toModel(DrainBrokerCommand proto) {
         return new Command.DrainBroker(proto.getBrokerId(), proto.getMaxMoves());
+    }
+
+    static Command toModel(AcceptLossCommand proto) {
+        return new Command.AcceptLoss(
+                proto.getPartitionsList().stream().map(MoveCommands::selector).toList());
+    }
+
+    static AcceptLossCommand toProto(Command.AcceptLoss command) {
+        AcceptLossCommand.Builder proto = AcceptLossCommand.newBuilder();
+        command.partitions().forEach(selector -> proto.addPartitions(toProto(selector)));
+        return proto.build();
     }
 
     static DrainBrokerCommand toProto(Command.DrainBroker command) {

@@ -71,7 +71,8 @@ public final class PartitionCommands {
                         proto.hasLastEpoch()
                                 ? OptionalInt.of(proto.getLastEpoch())
                                 : OptionalInt.empty(),
-                        proto.getLogEndOffset()));
+                        proto.getLogEndOffset(),
+                        proto.getShortened()));
     }
 
     static AlterPartitionCommand toProto(Command.AlterPartition command) {
@@ -114,7 +115,8 @@ public final class PartitionCommands {
                         .setBrokerId(report.brokerId())
                         .setBrokerEpoch(report.brokerEpoch())
                         .setFault(ReplicaTranslator.toProto(report.fault()))
-                        .setLogEndOffset(report.log().logEndOffset());
+                        .setLogEndOffset(report.log().logEndOffset())
+                        .setShortened(report.log().shortened());
         report.log().lastEpoch().ifPresent(proto::setLastEpoch);
         return proto.build();
     }

@@ -76,7 +76,8 @@ final class SnapshotCodec {
                         .setTopicId(TopicIdTranslator.toProto(key.topicId()))
                         .setPartition(key.partition())
                         .setBrokerId(key.brokerId())
-                        .setLogEndOffset(log.logEndOffset());
+                        .setLogEndOffset(log.logEndOffset())
+                        .setShortened(log.shortened());
         log.lastEpoch().ifPresent(proto::setLastEpoch);
         return proto.build();
     }
@@ -142,6 +143,7 @@ final class SnapshotCodec {
                 suspect.hasLastEpoch()
                         ? OptionalInt.of(suspect.getLastEpoch())
                         : OptionalInt.empty(),
-                suspect.getLogEndOffset());
+                suspect.getLogEndOffset(),
+                suspect.getShortened());
     }
 }

@@ -2,6 +2,7 @@
 package io.taffrail.controller.service;
 
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.AcceptLosses;
 import io.taffrail.api.v1.DecommissionBrokerRequest;
 import io.taffrail.api.v1.ElectLeadersRequest;
 import io.taffrail.api.v1.ElectionType;
@@ -53,6 +54,11 @@ final class MoveRequests {
                 request.hasLeaderId()
                         ? OptionalInt.of(request.getLeaderId())
                         : OptionalInt.empty());
+    }
+
+    static Command command(AcceptLosses request) {
+        return new Command.AcceptLoss(
+                request.getPartitionsList().stream().map(MoveRequests::selector).toList());
     }
 
     static Command command(DecommissionBrokerRequest request) {

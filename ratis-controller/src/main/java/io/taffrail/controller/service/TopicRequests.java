@@ -56,6 +56,7 @@ final class TopicRequests {
             case CREATE_PARTITIONS -> request.getCreatePartitions().getValidateOnly();
             case REASSIGN_PARTITIONS -> request.getReassignPartitions().getValidateOnly();
             case ELECT_LEADERS -> request.getElectLeaders().getValidateOnly();
+            case ACCEPT_LOSSES -> request.getAcceptLosses().getValidateOnly();
             case DECOMMISSION_BROKER -> request.getDecommissionBroker().getValidateOnly();
             case UNREGISTER_BROKER -> request.getUnregisterBroker().getValidateOnly();
             case REPLACE_DISK -> request.getReplaceDisk().getValidateOnly();
@@ -80,6 +81,7 @@ final class TopicRequests {
             case CREATE_PARTITIONS -> createPartitions(request.getCreatePartitions());
             case REASSIGN_PARTITIONS -> MoveRequests.command(request.getReassignPartitions());
             case ELECT_LEADERS -> MoveRequests.command(request.getElectLeaders());
+            case ACCEPT_LOSSES -> MoveRequests.command(request.getAcceptLosses());
             case DECOMMISSION_BROKER -> MoveRequests.command(request.getDecommissionBroker());
             case UNREGISTER_BROKER ->
                     new Command.UnregisterBroker(request.getUnregisterBroker().getBrokerId());

@@ -84,7 +84,7 @@ public final class RandomHistory {
     }
 
     private void rare(int brokerId) {
-        switch (random.nextInt(9)) {
+        switch (random.nextInt(11)) {
             case 0 ->
                     history.apply(
                             new Command.DeleteTopic("t" + random.nextInt(4), Optional.empty()));
@@ -110,6 +110,9 @@ public final class RandomHistory {
                                     brokerId, random.nextBoolean(), throttle()));
             case 6 -> history.apply(new Command.DrainBroker(brokerId, 1 + random.nextInt(5)));
             case 7 -> history.apply(new Command.EndMoveThrottle());
+            case 8, 9 ->
+                    withPartition(
+                            each -> history.apply(new Command.AcceptLoss(List.of(selector(each)))));
             default -> history.apply(new Command.AllocateProducerIds(1000));
         }
     }
@@ -266,7 +269,8 @@ public final class RandomHistory {
                                 random.nextBoolean()
                                         ? OptionalInt.of(random.nextInt(3))
                                         : OptionalInt.empty(),
-                                random.nextInt(100))));
+                                random.nextInt(100),
+                                random.nextBoolean())));
     }
 
     private void withBroker(int brokerId, java.util.function.Consumer<BrokerEntry> action) {

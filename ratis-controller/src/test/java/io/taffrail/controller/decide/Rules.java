@@ -103,7 +103,7 @@ final class Rules {
         if (changed) {
             assertThat(is.partitionEpoch()).isGreaterThan(was.partitionEpoch());
         }
-        if (leaderChanged) {
+        if (leaderChanged || is.salvageEpoch() != was.salvageEpoch()) {
             assertThat(is.leaderEpoch()).isGreaterThan(was.leaderEpoch());
         } else if (is.partitionEpoch() == was.partitionEpoch() + 1) {
             assertThat(is.leaderEpoch()).isEqualTo(was.leaderEpoch());

@@ -102,6 +102,7 @@ final class SampleCommands {
                     new Command.EndMoveThrottle(),
                     new Command.ElectLeaders(true, List.of(BY_ID, BY_NAME), OptionalInt.of(0)),
                     new Command.ElectLeaders(false, List.of(), OptionalInt.empty()),
+                    new Command.AcceptLoss(List.of(BY_NAME)),
                     new Command.AlterPartition(
                             7,
                             8,
