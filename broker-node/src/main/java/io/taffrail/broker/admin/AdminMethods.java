@@ -28,6 +28,7 @@ public final class AdminMethods {
     private final RecordDeletion deletion;
     private final ReassignmentMethods reassignments;
     private final ElectionMethod elections;
+    private final AcceptLossMethod losses;
     private final DecommissionMethod decommission;
     private final BrokerChanges brokers;
     private final FeatureLevelMethod featureLevel;
@@ -46,6 +47,7 @@ public final class AdminMethods {
             Forwarding forwarding,
             ProgressReports progress,
             DirectoryReport directories,
+            StorageReports storage,
             NodeFacts facts,
             ScheduledExecutorService executor) {
         TopicDescriptions descriptions = new TopicDescriptions(facts.topicDefaults());
@@ -53,6 +55,7 @@ public final class AdminMethods {
         this.topics = new TopicQueries(view, descriptions, progress);
         this.reassignments = new ReassignmentMethods(view, controller, progress);
         this.elections = new ElectionMethod(controller);
+        this.losses = new AcceptLossMethod(view, controller, storage, executor);
         this.decommission = new DecommissionMethod(view, controller, progress);
         this.brokers = new BrokerChanges(view, controller);
         this.featureLevel = new FeatureLevelMethod(view, controller);
@@ -62,6 +65,7 @@ public final class AdminMethods {
                         controller,
                         new DirectoryDescriptions(facts.nodeId(), directories),
                         forwarding,
+                        storage,
                         facts);
         this.access = new AccessMethods(view, controller, facts.security());
         this.quorum = new QuorumMethods(controller);
@@ -96,6 +100,7 @@ public final class AdminMethods {
                 unary(AdminServiceGrpc.getPlanReassignmentMethod(), reassignments::plan),
                 unary(AdminServiceGrpc.getListReassignmentsMethod(), reassignments::list),
                 unary(AdminServiceGrpc.getElectLeadersMethod(), elections::elect),
+                unary(AdminServiceGrpc.getAcceptLossMethod(), losses::accept),
                 unary(AdminServiceGrpc.getDecommissionBrokerMethod(), decommission::decommission),
                 unary(AdminServiceGrpc.getUnregisterBrokerMethod(), brokers::unregister),
                 unary(AdminServiceGrpc.getReplaceDiskMethod(), brokers::replaceDisk),

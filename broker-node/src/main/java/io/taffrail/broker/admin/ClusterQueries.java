@@ -3,9 +3,10 @@ package io.taffrail.broker.admin;
 
 import com.google.protobuf.Timestamp;
 import io.taffrail.api.EndpointTranslator;
-import io.taffrail.api.HealthVerdicts;
 import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.DescribeStorageRequest;
+import io.taffrail.api.internal.v1.DescribeStorageResponse;
 import io.taffrail.api.v1.BrokerDescription;
 import io.taffrail.api.v1.BrokerSummary;
 import io.taffrail.api.v1.DescribeBrokerRequest;
@@ -14,6 +15,8 @@ import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
+import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.broker.forward.ForwardedCalls;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ActiveController;
@@ -25,6 +28,8 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,6 +44,7 @@ final class ClusterQueries {
     private final ActiveController controller;
     private final DirectoryDescriptions directories;
     private final Forwarding forwarding;
+    private final StorageReports storage;
     private final NodeFacts facts;
 
     ClusterQueries(
@@ -46,11 +52,13 @@ final class ClusterQueries {
             ActiveController controller,
             DirectoryDescriptions directories,
             Forwarding forwarding,
+            StorageReports storage,
             NodeFacts facts) {
         this.view = view;
         this.controller = controller;
         this.directories = directories;
         this.forwarding = forwarding;
+        this.storage = storage;
         this.facts = facts;
     }
 
@@ -75,7 +83,7 @@ final class ClusterQueries {
                     summary(broker, outOfSync, replicas.getOrDefault(broker.brokerId(), 0)));
         }
         return request.getIncludeVerdict()
-                ? withVerdict(response.build())
+                ? withVerdict(response.build(), image)
                 : CompletableFuture.completedFuture(response.build());
     }
 
@@ -84,15 +92,40 @@ final class ClusterQueries {
      * it.
      */
     private CompletableFuture<DescribeClusterResponse> withVerdict(
-            DescribeClusterResponse cluster) {
+            DescribeClusterResponse cluster, MetadataImage image) {
         DescribeQuorumResponse unknown = DescribeQuorumResponse.getDefaultInstance();
         Duration atMost = CallDeadline.remaining(QUORUM_AT_MOST.multipliedBy(2)).dividedBy(2);
         CompletableFuture<DescribeQuorumResponse> quorum =
                 cluster.hasActiveControllerId()
                         ? controller.describeQuorum(atMost).exceptionally(thrown -> unknown)
                         : CompletableFuture.completedFuture(unknown);
-        return quorum.thenApply(
-                found -> cluster.toBuilder().setVerdict(HealthVerdicts.of(cluster, found)).build());
+        List<PartitionLoss> losses = PartitionLoss.in(image);
+        return quorum.thenApply(found -> LossVerdict.of(losses, cluster, found))
+                .thenCombine(notices(image), HealthVerdict.Builder::addAllNotices)
+                .thenApply(verdict -> cluster.toBuilder().setVerdict(verdict).build());
+    }
+
+    private CompletableFuture<List<HealthProblem>> notices(MetadataImage image) {
+        var answers =
+                image.brokers().stream()
+                        .map(
+                                broker ->
+                                        storage.ask(
+                                                broker,
+                                                DescribeStorageRequest.getDefaultInstance()))
+                        .toList();
+        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+                .thenApply(
+                        all -> {
+                            List<HealthProblem> notices = new ArrayList<>();
+                            for (var answer : answers) {
+                                answer.join()
+                                        .filter(DescribeStorageResponse::hasJournalNotice)
+                                        .ifPresent(found -> notices.add(found.getJournalNotice()));
+                            }
+                            HealthNotices.ofUpgrade(image).ifPresent(notices::add);
+                            return notices;
+                        });
     }
 
     private BrokerSummary summary(

@@ -284,7 +284,8 @@ public final class FaultReporter implements ReplicaFaults {
                         .setBrokerId(brokerId)
                         .setBrokerEpoch(brokerEpoch)
                         .setFault(ReplicaTranslator.toProto(report.fault()))
-                        .setLogEndOffset(report.logEndOffset());
+                        .setLogEndOffset(report.logEndOffset())
+                        .setShortened(report.shortened());
         report.lastEpoch().ifPresent(request::setLastEpoch);
         return request.build();
     }

@@ -76,6 +76,7 @@ public final class Broker implements AutoCloseable {
         services = new BrokerServices(setting, links, held, membership.disk(), metrics);
         metrics.watch(held.replicas().counts());
         metrics.watch(membership.disk());
+        metrics.watch(held.journal());
         metrics.watch(held.producers());
         metrics.watch(
                 new TransactionMetrics(held.replicas()::leadersInTransactions, setting.clock()));

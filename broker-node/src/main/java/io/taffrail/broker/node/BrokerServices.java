@@ -9,6 +9,7 @@ import io.taffrail.broker.admin.AdminMethods;
 import io.taffrail.broker.admin.NodeFacts;
 import io.taffrail.broker.admin.ProgressMethod;
 import io.taffrail.broker.admin.ProgressReports;
+import io.taffrail.broker.admin.StorageMethod;
 import io.taffrail.broker.admin.WatchTopicsMethod;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.TracesConfig;
@@ -82,7 +83,10 @@ final class BrokerServices implements AutoCloseable {
         definitions = new ArrayList<>(groups.definitions(consume()));
         definitions.add(
                 MethodDefinitions.service(LogServiceGrpc.getServiceDescriptor(), logMethods()));
-        definitions.add(admin(progress, disk).service());
+        StorageMethod storage =
+                new StorageMethod(setting.brokerId(), held.journal()::status, held.replicas());
+        definitions.add(admin(progress, disk, storage).service());
+        definitions.add(storage.service());
         definitions.addAll(transactions().definitions());
         definitions.add(feeds().service());
         definitions.add(progress.service());
@@ -201,7 +205,8 @@ final class BrokerServices implements AutoCloseable {
         return methods;
     }
 
-    private AdminMethods admin(ProgressMethod progress, DataDirectoryWatch disk) {
+    private AdminMethods admin(
+            ProgressMethod progress, DataDirectoryWatch disk, StorageMethod storage) {
         NodeConfig config = setting.config();
         return new AdminMethods(
                 links.cluster(),
@@ -210,6 +215,7 @@ final class BrokerServices implements AutoCloseable {
                 links.forwarding(),
                 new ProgressReports(setting.brokerId(), links.cluster(), progress, links.peers()),
                 disk,
+                storage.reports(links.forwarding()),
                 new NodeFacts(
                         setting.brokerId(),
                         links.controllers()::ids,

@@ -207,6 +207,7 @@ public final class Node implements AutoCloseable {
                         registry.getPrometheusRegistry()
                                 .register(new GroupMetrics(each.groupFigures())));
         metrics.watch(this::isReady);
+        metrics.watchFeatureLevel(this::image);
         metrics.show(config.replication().limits());
         if (broker.isEmpty()) {
             metrics.watch(environment.files(), directory.path(), threads.executors().upkeep());

@@ -18,7 +18,10 @@ import io.taffrail.broker.replication.ReplicaCounts;
 import io.taffrail.broker.server.CallObserver;
 import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.ReplicaLimits;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -165,6 +168,25 @@ public final class NodeMetrics
 
     void watch(ProducerLimit producers) {
         ProducerMetrics.register(registry, producers);
+    }
+
+    void watch(Journal journal) {
+        JournalMetrics.register(registry, journal);
+    }
+
+    /** Registers the metrics that show an upgrade that is not finalized. */
+    void watchFeatureLevel(Supplier<MetadataImage> image) {
+        Gauge.builder(
+                        "taffrail.feature.level",
+                        () ->
+                                image.get().version().equals(MetadataImage.EMPTY.version())
+                                        ? Double.NaN
+                                        : image.get().featureLevel())
+                .description("Feature level of the cluster; NaN until this node knows it")
+                .register(registry);
+        Gauge.builder("taffrail.feature.level.supported", () -> FeatureLevel.MAX)
+                .description("Highest feature level of this node's software")
+                .register(registry);
     }
 
     void watch(TransactionMetrics transactions) {

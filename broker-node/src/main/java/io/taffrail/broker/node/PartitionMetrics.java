@@ -10,6 +10,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.taffrail.api.v1.ClusterHealth;
 import io.taffrail.broker.admin.HealthFigures;
+import io.taffrail.broker.admin.PartitionLoss;
 import io.taffrail.broker.replication.LedPartition;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
@@ -205,6 +206,13 @@ final class PartitionMetrics implements MultiCollector {
                         "partitions_contradicted",
                         "Partitions whose leader lacks committed records that another replica has",
                         health.getContradictedPartitionCount()));
+        metrics.add(
+                ofCluster(
+                        "partitions_possible_loss",
+                        "Partitions that may lack acknowledged records, until an operator accepts that",
+                        PartitionLoss.in(image).stream()
+                                .filter(PartitionLoss::needsOperator)
+                                .count()));
         metrics.add(
                 ofCluster(
                         "replicas_faulty",

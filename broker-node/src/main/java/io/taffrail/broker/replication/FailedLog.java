@@ -30,7 +30,8 @@ public final class FailedLog {
             return LogFailure.of(
                             LogError.CORRUPT_LOG,
                             log.partition()
-                                    + " accepts no appends: its log on this broker is damaged")
+                                    + " accepts no appends: its log on this broker is damaged."
+                                    + " If this lasts, 'taffrail cluster health' names the remedy")
                     .with("offset", log.damage().get(0).fromOffset());
         }
         if (cause instanceof ResourceExhaustedException) {

@@ -37,6 +37,7 @@ final class LocalReplica implements LogListener {
     private volatile ReplicaFault fault = ReplicaFault.NONE;
     private volatile boolean reported;
     private volatile boolean keepsFiles;
+    private volatile Optional<SalvageResult> salvage = Optional.empty();
     private volatile CompletableFuture<Void> quiet = CompletableFuture.completedFuture(null);
 
     LocalReplica(
@@ -83,9 +84,9 @@ final class LocalReplica implements LogListener {
         return Optional.ofNullable(unavailable);
     }
 
-    /** Sets the empty log that replaces a lost or damaged one. */
-    void begunAnew(PartitionLog empty) {
-        log = empty;
+    /** Sets the log that replaces a lost or damaged one. */
+    void begunAnew(PartitionLog replacement) {
+        log = replacement;
         unavailable = null;
     }
 
@@ -100,6 +101,21 @@ final class LocalReplica implements LogListener {
             case LOST, CORRUPT -> report(ReplicaFault.CORRUPT);
             default -> {}
         }
+    }
+
+    /**
+     * Stores the result of {@link LeaderSalvage}. The election has already cleared the fault in the
+     * metadata.
+     */
+    void salvaged(SalvageResult result) {
+        if (result.failure().isEmpty()) {
+            fault = ReplicaFault.NONE;
+        }
+        salvage = Optional.of(result);
+    }
+
+    Optional<SalvageResult> salvage() {
+        return salvage;
     }
 
     /** Marks the replica as offline, because its log cannot be opened. */
@@ -202,13 +218,23 @@ final class LocalReplica implements LogListener {
                         entry.leaderEpoch(),
                         said,
                         opened == null ? OptionalInt.empty() : opened.latestEpoch(),
-                        opened == null ? 0 : opened.logEndOffset()),
+                        opened == null ? 0 : opened.logEndOffset(),
+                        opened != null && said != ReplicaFault.NONE && isShortened(opened)),
                 () -> {
                     if (opened != null
                             && (said == ReplicaFault.SUSPECT || said == ReplicaFault.NONE)) {
                         opened.suspicionReported();
                     }
                 });
+    }
+
+    /**
+     * Returns whether durable bytes are missing from the log's end, and it has not continued since.
+     */
+    private static boolean isShortened(PartitionLog log) {
+        long end = log.logEndOffset();
+        return (log.recoveryReport().lostJournal() && end == log.recoveryReport().logEndOffset())
+                || log.damage().stream().anyMatch(range -> range.endOffset() > end);
     }
 
     // Events of the log

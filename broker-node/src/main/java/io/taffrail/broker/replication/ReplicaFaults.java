@@ -14,13 +14,24 @@ public interface ReplicaFaults {
      *
      * @param leaderEpoch newest leader epoch that this broker knows
      * @param lastEpoch epoch of the log's last entry; empty if the log is empty
+     * @param shortened true if durable bytes are missing from the log's end or from the journal
      */
     record Report(
             TopicPartition partition,
             int leaderEpoch,
             ReplicaFault fault,
             OptionalInt lastEpoch,
-            long logEndOffset) {}
+            long logEndOffset,
+            boolean shortened) {
+        public Report(
+                TopicPartition partition,
+                int leaderEpoch,
+                ReplicaFault fault,
+                OptionalInt lastEpoch,
+                long logEndOffset) {
+            this(partition, leaderEpoch, fault, lastEpoch, logEndOffset, false);
+        }
+    }
 
     /** Called when a replica has found a fault, or has none any longer. */
     void reported(Report report);

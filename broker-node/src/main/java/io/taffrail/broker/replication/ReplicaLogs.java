@@ -86,6 +86,10 @@ public final class ReplicaLogs {
         return cleanEndOffsets;
     }
 
+    FileSystem files() {
+        return files;
+    }
+
     Clock clock() {
         return clock;
     }
@@ -109,6 +113,17 @@ public final class ReplicaLogs {
     PartitionLog open(TopicPartition partition, LogConfig config, LogListener listener)
             throws IOException {
         Long cleanEnd = cleanEndOffsets.orElse(Map.of()).get(partition.directoryName());
+        return open(
+                partition,
+                config,
+                listener,
+                cleanEnd == null ? OptionalLong.empty() : OptionalLong.of(cleanEnd));
+    }
+
+    /** Opens a log that has lost records if it ends below {@code knownEnd}. */
+    PartitionLog open(
+            TopicPartition partition, LogConfig config, LogListener listener, OptionalLong knownEnd)
+            throws IOException {
         return PartitionLog.open(
                 new LogEnvironment(
                         files,
@@ -122,7 +137,7 @@ public final class ReplicaLogs {
                 pathOf(partition),
                 partition,
                 config,
-                cleanEnd == null ? OptionalLong.empty() : OptionalLong.of(cleanEnd));
+                knownEnd);
     }
 
     /**

@@ -4,12 +4,19 @@ package io.taffrail.broker.replication;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.TruncationReason;
+import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.inspect.LogFiles;
+import io.taffrail.logstore.inspect.SegmentFile;
 import io.taffrail.logstore.recovery.DamagedRange;
+import io.taffrail.logstore.segment.FileRange;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +68,9 @@ final class ReplicaRepair {
         try {
             Optional<PartitionLog> log = replica.log();
             if (log.isPresent() && canBeCut(log.get())) {
+                if (replica.entry().hasDamagedLeader()) {
+                    keepTail(log.get());
+                }
                 cut(log.get());
                 return;
             }
@@ -91,6 +101,37 @@ final class ReplicaRepair {
             intact = Math.min(intact, damage.fromOffset());
         }
         return intact;
+    }
+
+    /**
+     * Copies the segments that the repair truncates, because they may have the last intact copy of
+     * records that are damaged at the leader. Takes at most half of the free space.
+     */
+    private void keepTail(PartitionLog log) throws IOException {
+        FileSystem files = logs.files();
+        long intact = beginOfDamage(log);
+        List<SegmentFile> tail = new ArrayList<>();
+        for (SegmentFile segment :
+                new LogFiles(files, log.directory(), log.partition()).segments()) {
+            if (segment.baseOffset() <= intact) {
+                tail.clear();
+            }
+            tail.add(segment);
+        }
+        if (tail.stream().mapToLong(SegmentFile::bytes).sum()
+                > files.usableBytes(log.directory()) / 2) {
+            throw new IOException(
+                    "no room to keep the records that the damaged leader may lack. Free some space, or run 'taffrail cluster accept-loss'");
+        }
+        for (SegmentFile segment : tail) {
+            Path copy =
+                    log.directory().resolve(segment.name() + "." + segment.bytes() + ".removed");
+            new FileRange(files, segment.path(), 0, segment.bytes()).saveAs(copy);
+            LOG.warn(
+                    "{}: the leader is damaged too, so a copy is kept in {}",
+                    log.partition(),
+                    copy);
+        }
     }
 
     private static void cut(PartitionLog log) throws IOException {

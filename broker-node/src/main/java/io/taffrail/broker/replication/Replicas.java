@@ -45,6 +45,7 @@ public final class Replicas {
     private final Placement placement;
     private final ReplicaRoles roles;
     private final ReplicaRepair repair;
+    private final LeaderSalvage salvage;
     private final FlushProof flushProof;
     private final ReplicaMap replicas = new ReplicaMap();
     private final ReplicaCounts counts;
@@ -68,6 +69,7 @@ public final class Replicas {
         this.placement = new Placement(environment);
         this.roles = new ReplicaRoles(environment);
         this.repair = new ReplicaRepair(environment.brokerId(), logs);
+        this.salvage = new LeaderSalvage(environment.brokerId(), logs);
         this.flushProof = new FlushProof(environment);
         this.counts = new ReplicaCounts(environment.brokerId(), replicas);
     }
@@ -93,6 +95,11 @@ public final class Replicas {
     /** Returns the log of a replica, if the replica is here and its log is open. */
     public Optional<PartitionLog> log(TopicId topicId, int partition) {
         return replica(topicId, partition).flatMap(LocalReplica::log);
+    }
+
+    /** Returns the last attempt of this process to remove the damage from a leader's log. */
+    public Optional<SalvageResult> lastSalvage(TopicId topicId, int partition) {
+        return replica(topicId, partition).flatMap(LocalReplica::salvage);
     }
 
     /** Returns numbers about the replicas. */
@@ -297,12 +304,18 @@ public final class Replicas {
     }
 
     private void repairIfDue(LocalReplica replica, MetadataImage image) {
-        if (repair.isDue(replica)) {
+        boolean salvages = salvage.isDue(replica);
+        if (salvages || repair.isDue(replica)) {
             // Subscriptions and acknowledgements of the old log are void, so the replica needs a
             // new role (P12).
             resign(replica, roles.movedTo(replica.partition(), replica.entry()));
             LogConfig config = settings.of(replica.partition(), image);
-            steps.run(nameOf(replica), () -> repair.run(replica, config));
+            int epoch = replica.entry().leaderEpoch();
+            steps.run(
+                    nameOf(replica),
+                    salvages
+                            ? () -> salvage.run(replica, epoch, config)
+                            : () -> repair.run(replica, config));
         }
     }
 

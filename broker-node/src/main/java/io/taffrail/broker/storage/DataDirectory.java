@@ -28,6 +28,7 @@ public final class DataDirectory implements AutoCloseable {
     static final String LOGS = "logs";
     static final String RAFT = "raft";
 
+    private final FeatureLevelLog levelLog = new FeatureLevelLog();
     private final FileSystem files;
     private final Path path;
     private final Closeable lock;
@@ -183,6 +184,7 @@ public final class DataDirectory implements AutoCloseable {
             store(() -> raised.write(files, path));
             properties = raised;
         }
+        levelLog.reached(featureLevel);
     }
 
     /** Returns the highest feature level that is stored. */

@@ -309,6 +309,58 @@ class RecoveryScenarioTest {
         damageIsFound(script, 1);
     }
 
+    @Test
+    void p19WhenAllReplicasAreDamagedTheyKeepTheBytesAndContinueAfterAnOperatorAccepts()
+            throws IOException {
+        ReplicationScript script = committed("a", "b", "c");
+        script.invariants().mayLose();
+        damageIsFound(script, 1);
+        damageIsFound(script, 2);
+        SimulatedDisk disk = script.broker(2).disk();
+        byte[] before = disk.contents(script.broker(2).logFile());
+        script.records(1, ReplicaFault.CORRUPT);
+        script.records(2, ReplicaFault.CORRUPT);
+        script.isr(1);
+        assertThat(disk.list(script.broker(2).log().directory()))
+                .filteredOn(file -> file.toString().endsWith(".removed"))
+                .map(disk::contents)
+                .containsExactly(before);
+
+        script.acceptLoss();
+        script.replicate(2);
+        script.isr(1, 2);
+        var next = script.append(1, "d");
+        script.replicate(2);
+        assertThat(next).isCompletedWithValue(Optional.empty());
+        assertThat(ScriptInvariants.values(script.broker(2).log())).containsExactly("a", "c", "d");
+
+        damageIsFound(script, 1);
+        script.records(1, ReplicaFault.CORRUPT);
+        assertThat(script.broker(1).log().damage())
+                .as("later damage needs a new decision")
+                .isNotEmpty();
+    }
+
+    @Test
+    void p19ASalvageThatFailsIsReportedAndCanBeRepeated() throws IOException {
+        ReplicationScript script = committed("a", "b", "c");
+        script.invariants().mayLose();
+        script.invariants().leavesOut(1);
+        damageIsFound(script, 1);
+        script.broker(1).reports().clear();
+        script.broker(1)
+                .disk()
+                .failNext(
+                        Operation.matching(Operation.Kind.FORCE, "*.removing"),
+                        new IOException("no room"));
+        script.acceptLoss();
+        assertThat(script.broker(1).local().salvage().orElseThrow().failure()).contains("no room");
+        assertThat(fault(script, 1)).isEqualTo(ReplicaFault.CORRUPT);
+
+        script.acceptLoss();
+        assertThat(ScriptInvariants.values(script.broker(1).log())).containsExactly("a", "c");
+    }
+
     private static void damageIsFound(ReplicationScript script, int id) throws IOException {
         SimulatedDisk disk = script.broker(id).disk();
         Path file = script.broker(id).logFile();

@@ -131,6 +131,11 @@ final class ReplicationScript {
         tell(controller.electUncleanly(leader));
     }
 
+    /** Gives the damaged leader an epoch in which it removes its damage. */
+    void acceptLoss() throws IOException {
+        tell(controller.acceptLoss());
+    }
+
     void minIsr(int minIsr) throws IOException {
         tell(controller.minIsr(minIsr));
     }

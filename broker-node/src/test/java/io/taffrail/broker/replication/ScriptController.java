@@ -38,6 +38,7 @@ final class ScriptController {
     private OptionalInt leader = OptionalInt.empty();
     private int leaderEpoch = FIRST_EPOCH - 1;
     private int uncleanEpoch;
+    private int salvageEpoch;
     private int minIsr = 2;
     private List<Integer> isr = List.of();
     private long partitionEpoch;
@@ -100,7 +101,9 @@ final class ScriptController {
                 false,
                 List.of(),
                 List.of(),
-                uncleanEpoch);
+                uncleanEpoch,
+                Optional.empty(),
+                salvageEpoch);
     }
 
     List<MetadataChange> elect(int newLeader, List<Integer> newIsr) {
@@ -113,6 +116,12 @@ final class ScriptController {
     List<MetadataChange> electUncleanly(int newLeader) {
         uncleanEpoch = leaderEpoch + 1;
         return elect(newLeader, List.of(newLeader));
+    }
+
+    List<MetadataChange> acceptLoss() {
+        salvageEpoch = leaderEpoch + 1;
+        faults.remove(leader.orElseThrow());
+        return electUncleanly(leader.orElseThrow());
     }
 
     List<MetadataChange> minIsr(int newMinIsr) {

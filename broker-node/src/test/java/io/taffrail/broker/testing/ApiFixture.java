@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -75,6 +76,7 @@ public final class ApiFixture implements AutoCloseable {
                         new Forwarding(peers, view, executor, executor, Clock.SYSTEM),
                         new ProgressReports(NODE_ID, view, progress, peers),
                         ApiFixture::directories,
+                        (broker, request) -> CompletableFuture.completedFuture(Optional.empty()),
                         facts(),
                         executor);
         this.server =

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.logstore.journal.JournalStatus;
+import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.MetadataImage;
+import java.util.List;
+import java.util.Optional;
+
+/** Texts about states that leave a cluster healthy, but that its operator should know. */
+final class HealthNotices {
+    private HealthNotices() {}
+
+    /** Returns a notice if a broker supports a higher feature level than the cluster uses. */
+    static Optional<HealthProblem> ofUpgrade(MetadataImage image) {
+        int newest =
+                image.brokers().stream().mapToInt(BrokerEntry::maxFeatureLevel).max().orElse(0);
+        if (newest <= image.featureLevel()) {
+            return Optional.empty();
+        }
+        List<Integer> older =
+                image.brokers().stream()
+                        .filter(broker -> broker.maxFeatureLevel() < newest)
+                        .map(BrokerEntry::brokerId)
+                        .toList();
+        return notice(
+                "the upgrade from feature level %d to %d is not finalized"
+                        .formatted(image.featureLevel(), newest),
+                "the features of the new version are off. "
+                        + (older.isEmpty() ? "Run" : "Upgrade the brokers " + older + ", then run")
+                        + " 'taffrail cluster finalize', which closes the way back");
+    }
+
+    static Optional<HealthProblem> ofJournal(int brokerId, JournalStatus.State state) {
+        String journal = "the journal of broker " + brokerId;
+        String effect = "each log needs its own fsyncs, so writes are slower. ";
+        String restart = effect + "Check the disk, and restart the node. Never delete the journal";
+        return switch (state) {
+            case OFF, IN_USE -> Optional.empty();
+            case FULL ->
+                    notice(
+                            journal + " is full",
+                            effect + "If this lasts, free some disk space or raise journal.bytes");
+            case FAILED -> notice(journal + " has failed", restart);
+            case KEPT ->
+                    notice(journal + " is kept for the next start after an I/O error", restart);
+        };
+    }
+
+    private static Optional<HealthProblem> notice(String summary, String advice) {
+        return Optional.of(
+                HealthProblem.newBuilder().setSummary(summary).setAdvice(advice).build());
+    }
+}

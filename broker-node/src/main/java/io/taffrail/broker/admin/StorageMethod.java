@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.internal.v1.DescribeStorageRequest;
+import io.taffrail.api.internal.v1.DescribeStorageResponse;
+import io.taffrail.api.internal.v1.LogDamage;
+import io.taffrail.api.internal.v1.StorageServiceGrpc;
+import io.taffrail.api.v1.LostRange;
+import io.taffrail.api.v1.PartitionRef;
+import io.taffrail.broker.connection.MethodDefinitions;
+import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.replication.SalvageResult;
+import io.taffrail.logstore.LogSalvage;
+import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.journal.JournalStatus;
+import io.taffrail.logstore.recovery.DamagedRange;
+import io.taffrail.model.TopicId;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * StorageService: describes the journal and the damaged logs of this broker. Thread-safe. Never
+ * waits for the disk.
+ */
+public final class StorageMethod {
+    static final int MAX_PARTITIONS = 500;
+    private static final int MAX_RANGES = 10;
+
+    private final int brokerId;
+    private final Supplier<JournalStatus> journal;
+    private final Replicas replicas;
+
+    public StorageMethod(int brokerId, Supplier<JournalStatus> journal, Replicas replicas) {
+        this.brokerId = brokerId;
+        this.journal = journal;
+        this.replicas = replicas;
+    }
+
+    public ServerServiceDefinition service() {
+        return MethodDefinitions.service(
+                StorageServiceGrpc.getServiceDescriptor(),
+                List.of(
+                        MethodDefinitions.unary(
+                                StorageServiceGrpc.getDescribeStorageMethod(),
+                                request -> CompletableFuture.completedFuture(describe(request)))));
+    }
+
+    /**
+     * Returns reports that ask this object about this broker, and other brokers about themselves.
+     */
+    public StorageReports reports(Forwarding forwarding) {
+        return (broker, request) -> {
+            if (broker.brokerId() == brokerId) {
+                return CompletableFuture.completedFuture(Optional.of(describe(request)));
+            }
+            if (broker.fenced() || broker.apiAddress().isEmpty()) {
+                return CompletableFuture.completedFuture(Optional.empty());
+            }
+            return forwarding.askBroker(
+                    StorageServiceGrpc.getDescribeStorageMethod(),
+                    request,
+                    CallDeadline.remaining(Duration.ofSeconds(2)).dividedBy(2),
+                    broker.apiAddress().get());
+        };
+    }
+
+    private DescribeStorageResponse describe(DescribeStorageRequest request) {
+        InvalidArgument.unlessWithin(0, request.getPartitionsCount(), MAX_PARTITIONS, "partitions");
+        DescribeStorageResponse.Builder response = DescribeStorageResponse.newBuilder();
+        HealthNotices.ofJournal(brokerId, journal.get().state())
+                .ifPresent(response::setJournalNotice);
+        for (PartitionRef partition : request.getPartitionsList()) {
+            response.addLogs(
+                    TopicNames.optionalId(partition.getTopicId(), "partitions")
+                            .map(id -> describe(id, partition.getPartition()))
+                            .orElse(LogDamage.getDefaultInstance()));
+        }
+        return response.build();
+    }
+
+    private LogDamage describe(TopicId topicId, int partition) {
+        List<DamagedRange> known =
+                replicas.log(topicId, partition).map(PartitionLog::damage).orElse(List.of());
+        LogDamage.Builder log =
+                LogDamage.newBuilder()
+                        .addAllDamaged(
+                                limited(
+                                        known.stream()
+                                                .map(
+                                                        each ->
+                                                                range(
+                                                                        each.fromOffset(),
+                                                                        each.endOffset(),
+                                                                        ""))));
+        replicas.log(topicId, partition)
+                .ifPresent(open -> log.setRecoveredEndOffset(open.recoveryReport().logEndOffset()));
+        Optional<SalvageResult> salvage = replicas.lastSalvage(topicId, partition);
+        if (salvage.isPresent()) {
+            log.setSalvageEpoch(salvage.get().leaderEpoch())
+                    .setFailure(salvage.get().failure().orElse(""))
+                    .addAllRemoved(
+                            limited(salvage.get().losses().stream().map(StorageMethod::range)));
+        }
+        return log.build();
+    }
+
+    private static LostRange range(LogSalvage.Loss loss) {
+        return range(loss.fromOffset(), loss.endOffset(), loss.file().toString());
+    }
+
+    private static LostRange range(long from, long end, String kept) {
+        return LostRange.newBuilder()
+                .setFromOffset(from)
+                .setEndOffset(end)
+                .setKeptPath(kept)
+                .build();
+    }
+
+    /**
+     * Sorts ranges. If there are too many, the last one covers the rest, and names their folder.
+     */
+    static List<LostRange> limited(Stream<LostRange> ranges) {
+        List<LostRange> all =
+                ranges.distinct()
+                        .sorted(Comparator.comparingLong(LostRange::getFromOffset))
+                        .toList();
+        if (all.size() <= MAX_RANGES) {
+            return all;
+        }
+        LostRange last = all.get(MAX_RANGES - 1);
+        List<LostRange> shown = new ArrayList<>(all.subList(0, MAX_RANGES - 1));
+        shown.add(
+                range(
+                        last.getFromOffset(),
+                        all.stream().mapToLong(LostRange::getEndOffset).max().orElseThrow(),
+                        Path.of(last.getKeptPath()).resolveSibling("").toString()));
+        return shown;
+    }
+}
