@@ -162,6 +162,29 @@ tests:
           - labels: '{alertname="TaffrailPartitionsUnderReplicated"}'
             value: 1
 
+  - name: a possible loss until it is accepted, a failed journal, and one that is full for a moment
+    interval: 15s
+    input_series:
+      - series: taffrail_controller_partitions_possible_loss{instance="n1:9652"}
+        values: 2x60 0x20
+      - series: taffrail_journal_state{instance="n1:9652", state="failed"}
+        values: 1x60 0x20
+      - series: taffrail_journal_state{instance="n2:9652", state="full"}
+        values: 0x44 1x8 0x28
+      - series: taffrail_journal_state{instance="n3:9652", state="in_use"}
+        values: 1x80
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname=~"TaffrailPossibleLoss|TaffrailJournalNotInUse", alertstate="firing"})
+        eval_time: 12m
+        exp_samples:
+          - labels: '{alertname="TaffrailPossibleLoss"}'
+            value: 1
+          - labels: '{alertname="TaffrailJournalNotInUse"}'
+            value: 1
+      - expr: ALERTS{alertname=~"TaffrailPossibleLoss|TaffrailJournalNotInUse"}
+        eval_time: 18m
+        exp_samples: []
+
   - name: a faulty replica that is not repaired
     interval: 15s
     input_series:

@@ -35,6 +35,9 @@
         <ul>@for(HealthProblem problem : health.value().get().problems())<li><strong>${sentence(problem.summary())}</strong> ${sentence(problem.advice())}</li>@endfor</ul>
       </div>
     @endif
+    @for(HealthProblem notice : health.value().map(HealthVerdict::notices).orElse(List.of()))
+      <p class="note warn"><strong>${sentence(notice.summary())}</strong> ${sentence(notice.advice())}</p>
+    @endfor
   </section>
   <dl id="figures" class="stats" hx-swap-oob="true">
     @template.part.stat(label = "Topics", value = count(cluster.health().topicCount()))

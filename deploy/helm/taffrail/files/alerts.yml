@@ -136,6 +136,31 @@ groups:
             describe TOPIC` shows the replicas.
           manual: docs/operations.md#taffrailcommittedrecordsmissing
 
+      - alert: TaffrailPossibleLoss
+        expr: max by (cluster) (taffrail_controller_partitions_possible_loss) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} partitions may have lost acknowledged records."
+          description: No replica is known to have all their records. They may refuse writes until an operator accepts the loss.
+          runbook: >-
+            Do not delete any data. Start the brokers that are down. `taffrail cluster accept-loss --all --dry-run` lists the partitions
+            and offsets. Without --dry-run, they continue without these records.
+          manual: docs/operations.md#taffrailpossibleloss
+
+      - alert: TaffrailJournalNotInUse
+        expr: taffrail_journal_state{state=~"full|failed|kept"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The journal of {{ $labels.instance }} is in the state {{ $labels.state }}.
+          description: Each log needs its own fsyncs, so writes are slower. No record is lost.
+          runbook: >-
+            `taffrail cluster health` names the remedy. Never delete the journal.
+          manual: docs/operations.md#taffrailjournalnotinuse
+
       - alert: TaffrailReplicaFaulty
         expr: taffrail_replicas_faulty > 0
         for: 10m

@@ -7,6 +7,7 @@ import io.taffrail.cli.controller.AddControllerCommand;
 import io.taffrail.cli.controller.RemoveControllerCommand;
 import io.taffrail.cli.controller.ReplaceDiskCommand;
 import io.taffrail.cli.controller.TransferControllerCommand;
+import io.taffrail.cli.reassign.AcceptLossCommand;
 import io.taffrail.cli.reassign.ElectCommand;
 import io.taffrail.cli.reassign.ReassignCommand;
 import picocli.CommandLine;
@@ -31,6 +32,7 @@ public final class ClusterCommand {
                 .addSubcommand(new FinalizeCommand(streams, connection))
                 .addSubcommand(new ReassignCommand(streams, connection))
                 .addSubcommand(new ElectCommand(streams, connection))
+                .addSubcommand(new AcceptLossCommand(streams, connection))
                 .addSubcommand(new ReplaceDiskCommand(streams, connection))
                 .addSubcommand(new AddControllerCommand(streams, connection))
                 .addSubcommand(new RemoveControllerCommand(streams, connection))

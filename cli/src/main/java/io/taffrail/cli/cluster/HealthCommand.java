@@ -72,7 +72,7 @@ final class HealthCommand implements Callable<Integer> {
         if (output.json()) {
             writeJson(finding.cluster(), finding.ailments());
         } else {
-            writeText(finding.cluster().value().cluster(), finding.ailments());
+            writeText(finding.cluster().value(), finding.ailments());
         }
         return finding.ailments().isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
     }
@@ -109,7 +109,8 @@ final class HealthCommand implements Callable<Integer> {
         return new Finding(cluster, ailments);
     }
 
-    private void writeText(ClusterDescription cluster, List<String> ailments) throws IOException {
+    private void writeText(HealthVerdict verdict, List<String> ailments) throws IOException {
+        ClusterDescription cluster = verdict.cluster();
         StringBuilder text = new StringBuilder();
         if (ailments.isEmpty()) {
             text.append(
@@ -122,6 +123,9 @@ final class HealthCommand implements Callable<Integer> {
             text.append("not healthy:\n");
             ailments.forEach(
                     ailment -> text.append("  ").append(PlainText.line(ailment)).append('\n'));
+        }
+        for (HealthProblem notice : verdict.notices()) {
+            text.append("notice: ").append(PlainText.line(notice.toString())).append('\n');
         }
         int moving = cluster.health().reassigningPartitionCount();
         if (moving > 0) {
@@ -140,6 +144,13 @@ final class HealthCommand implements Callable<Integer> {
                         json.writeString(ailment);
                     }
                     json.writeEndArray();
+                    if (!cluster.value().notices().isEmpty()) {
+                        json.writeArrayFieldStart("notices");
+                        for (HealthProblem notice : cluster.value().notices()) {
+                            json.writeString(notice.toString());
+                        }
+                        json.writeEndArray();
+                    }
                     json.writeObjectFieldStart("health");
                     ProtoJson.fieldsOf(json, cluster, "health");
                     json.writeEndObject();

@@ -39,6 +39,7 @@ class OperationsGuideIT {
         ROLL("stop $n; start $n"),
         LOSE_DISK("replace-disk"),
         ELECT("--unclean"),
+        ACCEPT_LOSS("accept-loss"),
         TRIM("topic trim"),
         VERIFY("log verify"),
         REPAIR("mv data-1/logs"),
@@ -94,6 +95,7 @@ class OperationsGuideIT {
         run(Block.TRIM);
         assertThat(read("orders", 0)).isEqualTo(numbers(101, 1000));
         run(Block.VERIFY);
+        assertThat(run(Block.ACCEPT_LOSS)).contains("partitions with a loss: 0");
         run(Block.REPAIR);
         assertThat(lines("taffrail log cat data-1/logs/orders-0.*"))
                 .endsWith("1000")

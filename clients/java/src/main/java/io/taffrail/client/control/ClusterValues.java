@@ -46,12 +46,14 @@ final class ClusterValues {
     static HealthVerdict verdict(DescribeClusterResponse cluster) {
         return new HealthVerdict(
                 cluster(cluster),
-                cluster.getVerdict().getProblemsList().stream()
-                        .map(
-                                problem ->
-                                        new HealthProblem(
-                                                problem.getSummary(), problem.getAdvice()))
-                        .toList());
+                problems(cluster.getVerdict().getProblemsList()),
+                problems(cluster.getVerdict().getNoticesList()));
+    }
+
+    private static List<HealthProblem> problems(List<io.taffrail.api.v1.HealthProblem> found) {
+        return found.stream()
+                .map(each -> new HealthProblem(each.getSummary(), each.getAdvice()))
+                .toList();
     }
 
     /** Returns the addresses of the brokers that serve clients. */

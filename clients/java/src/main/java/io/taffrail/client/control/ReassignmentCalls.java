@@ -2,6 +2,8 @@
 package io.taffrail.client.control;
 
 import io.grpc.Status;
+import io.taffrail.api.v1.AcceptLossRequest;
+import io.taffrail.api.v1.AcceptLossResult;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CancelReassignment;
 import io.taffrail.api.v1.ElectLeadersRequest;
@@ -9,6 +11,7 @@ import io.taffrail.api.v1.ElectLeadersResult;
 import io.taffrail.api.v1.ElectionType;
 import io.taffrail.api.v1.ListReassignmentsRequest;
 import io.taffrail.api.v1.ListReassignmentsResponse;
+import io.taffrail.api.v1.LostRange;
 import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.PlanReassignmentResponse;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
@@ -27,6 +30,7 @@ import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.UnaryCall;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -196,5 +200,57 @@ public final class ReassignmentCalls {
                         ? Optional.of(
                                 refusal(result.getError(), "cannot elect a leader of " + partition))
                         : Optional.empty());
+    }
+
+    /**
+     * Accepts the loss of records. Is not repeated after a timeout, because a second answer would
+     * lack the offsets.
+     *
+     * @param topic empty for all topics
+     * @param partitions empty for all partitions
+     */
+    public CompletableFuture<AcceptedLosses> acceptLoss(
+            Optional<String> topic, List<Integer> partitions, boolean validateOnly) {
+        AcceptLossRequest request =
+                AcceptLossRequest.newBuilder()
+                        .setTopic(topic.orElse(""))
+                        .setAllTopics(topic.isEmpty())
+                        .addAllPartitions(partitions)
+                        .setValidateOnly(validateOnly)
+                        .build();
+        return UnaryCall.ask(
+                        connection,
+                        AdminServiceGrpc.getAcceptLossMethod(),
+                        request,
+                        validateOnly,
+                        "cannot accept the loss")
+                .thenApply(
+                        answer ->
+                                new AcceptedLosses(
+                                        Reply.each(answer.getResultsList(), this::accepted),
+                                        answer.getRemainingCount()));
+    }
+
+    private AcceptedLosses.Result accepted(AcceptLossResult result) {
+        PartitionRef partition = PartitionValues.partition(result.getPartition());
+        return new AcceptedLosses.Result(
+                partition,
+                result.getCause()
+                        .name()
+                        .replace("LOSS_CAUSE_", "")
+                        .replace('_', ' ')
+                        .toLowerCase(Locale.ROOT),
+                result.hasLeaderId() ? OptionalInt.of(result.getLeaderId()) : OptionalInt.empty(),
+                result.getRangesList().stream().map(ReassignmentCalls::range).toList(),
+                result.hasError()
+                        ? Optional.of(refusal(result.getError(), partition + " does not work yet"))
+                        : Optional.empty());
+    }
+
+    private static AcceptedLosses.Range range(LostRange range) {
+        return new AcceptedLosses.Range(
+                range.getFromOffset(),
+                range.hasEndOffset() ? OptionalLong.of(range.getEndOffset()) : OptionalLong.empty(),
+                range.getKeptPath());
     }
 }
