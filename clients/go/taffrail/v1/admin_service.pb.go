@@ -446,6 +446,67 @@ func (ElectionType) EnumDescriptor() ([]byte, []int) {
 	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{7}
 }
 
+type LossCause int32
+
+const (
+	LossCause_LOSS_CAUSE_UNSPECIFIED         LossCause = 0
+	LossCause_LOSS_CAUSE_TORN_TAIL           LossCause = 1
+	LossCause_LOSS_CAUSE_FAILED_DISK         LossCause = 2
+	LossCause_LOSS_CAUSE_UNCLEAN_ELECTION    LossCause = 3
+	LossCause_LOSS_CAUSE_SHORT_LOG           LossCause = 4
+	LossCause_LOSS_CAUSE_DAMAGED_LOG         LossCause = 5
+	LossCause_LOSS_CAUSE_NO_COMPLETE_REPLICA LossCause = 6
+)
+
+// Enum value maps for LossCause.
+var (
+	LossCause_name = map[int32]string{
+		0: "LOSS_CAUSE_UNSPECIFIED",
+		1: "LOSS_CAUSE_TORN_TAIL",
+		2: "LOSS_CAUSE_FAILED_DISK",
+		3: "LOSS_CAUSE_UNCLEAN_ELECTION",
+		4: "LOSS_CAUSE_SHORT_LOG",
+		5: "LOSS_CAUSE_DAMAGED_LOG",
+		6: "LOSS_CAUSE_NO_COMPLETE_REPLICA",
+	}
+	LossCause_value = map[string]int32{
+		"LOSS_CAUSE_UNSPECIFIED":         0,
+		"LOSS_CAUSE_TORN_TAIL":           1,
+		"LOSS_CAUSE_FAILED_DISK":         2,
+		"LOSS_CAUSE_UNCLEAN_ELECTION":    3,
+		"LOSS_CAUSE_SHORT_LOG":           4,
+		"LOSS_CAUSE_DAMAGED_LOG":         5,
+		"LOSS_CAUSE_NO_COMPLETE_REPLICA": 6,
+	}
+)
+
+func (x LossCause) Enum() *LossCause {
+	p := new(LossCause)
+	*p = x
+	return p
+}
+
+func (x LossCause) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (LossCause) Descriptor() protoreflect.EnumDescriptor {
+	return file_taffrail_v1_admin_service_proto_enumTypes[8].Descriptor()
+}
+
+func (LossCause) Type() protoreflect.EnumType {
+	return &file_taffrail_v1_admin_service_proto_enumTypes[8]
+}
+
+func (x LossCause) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use LossCause.Descriptor instead.
+func (LossCause) EnumDescriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{8}
+}
+
 type AclOperation int32
 
 const (
@@ -494,11 +555,11 @@ func (x AclOperation) String() string {
 }
 
 func (AclOperation) Descriptor() protoreflect.EnumDescriptor {
-	return file_taffrail_v1_admin_service_proto_enumTypes[8].Descriptor()
+	return file_taffrail_v1_admin_service_proto_enumTypes[9].Descriptor()
 }
 
 func (AclOperation) Type() protoreflect.EnumType {
-	return &file_taffrail_v1_admin_service_proto_enumTypes[8]
+	return &file_taffrail_v1_admin_service_proto_enumTypes[9]
 }
 
 func (x AclOperation) Number() protoreflect.EnumNumber {
@@ -507,7 +568,7 @@ func (x AclOperation) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AclOperation.Descriptor instead.
 func (AclOperation) EnumDescriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{8}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{9}
 }
 
 type AclResourceKind int32
@@ -546,11 +607,11 @@ func (x AclResourceKind) String() string {
 }
 
 func (AclResourceKind) Descriptor() protoreflect.EnumDescriptor {
-	return file_taffrail_v1_admin_service_proto_enumTypes[9].Descriptor()
+	return file_taffrail_v1_admin_service_proto_enumTypes[10].Descriptor()
 }
 
 func (AclResourceKind) Type() protoreflect.EnumType {
-	return &file_taffrail_v1_admin_service_proto_enumTypes[9]
+	return &file_taffrail_v1_admin_service_proto_enumTypes[10]
 }
 
 func (x AclResourceKind) Number() protoreflect.EnumNumber {
@@ -559,7 +620,7 @@ func (x AclResourceKind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use AclResourceKind.Descriptor instead.
 func (AclResourceKind) EnumDescriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{9}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{10}
 }
 
 type CreateTopicRequest struct {
@@ -2470,6 +2531,7 @@ type HealthVerdict struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Healthy       bool                   `protobuf:"varint,1,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	Problems      []*HealthProblem       `protobuf:"bytes,2,rep,name=problems,proto3" json:"problems,omitempty"`
+	Notices       []*HealthProblem       `protobuf:"bytes,3,rep,name=notices,proto3" json:"notices,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2514,6 +2576,13 @@ func (x *HealthVerdict) GetHealthy() bool {
 func (x *HealthVerdict) GetProblems() []*HealthProblem {
 	if x != nil {
 		return x.Problems
+	}
+	return nil
+}
+
+func (x *HealthVerdict) GetNotices() []*HealthProblem {
+	if x != nil {
+		return x.Notices
 	}
 	return nil
 }
@@ -4726,6 +4795,262 @@ func (x *ElectLeadersResult) GetError() *status.Status {
 	return nil
 }
 
+type AcceptLossRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Partitions    []int32                `protobuf:"varint,2,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	AllTopics     bool                   `protobuf:"varint,3,opt,name=all_topics,json=allTopics,proto3" json:"all_topics,omitempty"`
+	ValidateOnly  bool                   `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcceptLossRequest) Reset() {
+	*x = AcceptLossRequest{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcceptLossRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcceptLossRequest) ProtoMessage() {}
+
+func (x *AcceptLossRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcceptLossRequest.ProtoReflect.Descriptor instead.
+func (*AcceptLossRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *AcceptLossRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *AcceptLossRequest) GetPartitions() []int32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *AcceptLossRequest) GetAllTopics() bool {
+	if x != nil {
+		return x.AllTopics
+	}
+	return false
+}
+
+func (x *AcceptLossRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+type AcceptLossResponse struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Results        []*AcceptLossResult    `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	RemainingCount int32                  `protobuf:"varint,2,opt,name=remaining_count,json=remainingCount,proto3" json:"remaining_count,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *AcceptLossResponse) Reset() {
+	*x = AcceptLossResponse{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcceptLossResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcceptLossResponse) ProtoMessage() {}
+
+func (x *AcceptLossResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcceptLossResponse.ProtoReflect.Descriptor instead.
+func (*AcceptLossResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{61}
+}
+
+func (x *AcceptLossResponse) GetResults() []*AcceptLossResult {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+func (x *AcceptLossResponse) GetRemainingCount() int32 {
+	if x != nil {
+		return x.RemainingCount
+	}
+	return 0
+}
+
+type AcceptLossResult struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Partition     *PartitionRef          `protobuf:"bytes,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	Cause         LossCause              `protobuf:"varint,2,opt,name=cause,proto3,enum=taffrail.v1.LossCause" json:"cause,omitempty"`
+	LeaderId      *int32                 `protobuf:"varint,3,opt,name=leader_id,json=leaderId,proto3,oneof" json:"leader_id,omitempty"`
+	Ranges        []*LostRange           `protobuf:"bytes,4,rep,name=ranges,proto3" json:"ranges,omitempty"`
+	Error         *status.Status         `protobuf:"bytes,5,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AcceptLossResult) Reset() {
+	*x = AcceptLossResult{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AcceptLossResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AcceptLossResult) ProtoMessage() {}
+
+func (x *AcceptLossResult) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AcceptLossResult.ProtoReflect.Descriptor instead.
+func (*AcceptLossResult) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *AcceptLossResult) GetPartition() *PartitionRef {
+	if x != nil {
+		return x.Partition
+	}
+	return nil
+}
+
+func (x *AcceptLossResult) GetCause() LossCause {
+	if x != nil {
+		return x.Cause
+	}
+	return LossCause_LOSS_CAUSE_UNSPECIFIED
+}
+
+func (x *AcceptLossResult) GetLeaderId() int32 {
+	if x != nil && x.LeaderId != nil {
+		return *x.LeaderId
+	}
+	return 0
+}
+
+func (x *AcceptLossResult) GetRanges() []*LostRange {
+	if x != nil {
+		return x.Ranges
+	}
+	return nil
+}
+
+func (x *AcceptLossResult) GetError() *status.Status {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+type LostRange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	FromOffset    int64                  `protobuf:"varint,1,opt,name=from_offset,json=fromOffset,proto3" json:"from_offset,omitempty"`
+	EndOffset     *int64                 `protobuf:"varint,2,opt,name=end_offset,json=endOffset,proto3,oneof" json:"end_offset,omitempty"`
+	KeptPath      string                 `protobuf:"bytes,3,opt,name=kept_path,json=keptPath,proto3" json:"kept_path,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LostRange) Reset() {
+	*x = LostRange{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LostRange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LostRange) ProtoMessage() {}
+
+func (x *LostRange) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LostRange.ProtoReflect.Descriptor instead.
+func (*LostRange) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *LostRange) GetFromOffset() int64 {
+	if x != nil {
+		return x.FromOffset
+	}
+	return 0
+}
+
+func (x *LostRange) GetEndOffset() int64 {
+	if x != nil && x.EndOffset != nil {
+		return *x.EndOffset
+	}
+	return 0
+}
+
+func (x *LostRange) GetKeptPath() string {
+	if x != nil {
+		return x.KeptPath
+	}
+	return ""
+}
+
 type DecommissionBrokerRequest struct {
 	state                  protoimpl.MessageState `protogen:"open.v1"`
 	BrokerId               int32                  `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
@@ -4738,7 +5063,7 @@ type DecommissionBrokerRequest struct {
 
 func (x *DecommissionBrokerRequest) Reset() {
 	*x = DecommissionBrokerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4750,7 +5075,7 @@ func (x *DecommissionBrokerRequest) String() string {
 func (*DecommissionBrokerRequest) ProtoMessage() {}
 
 func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4763,7 +5088,7 @@ func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{60}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *DecommissionBrokerRequest) GetBrokerId() int32 {
@@ -4806,7 +5131,7 @@ type DecommissionBrokerResponse struct {
 
 func (x *DecommissionBrokerResponse) Reset() {
 	*x = DecommissionBrokerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4818,7 +5143,7 @@ func (x *DecommissionBrokerResponse) String() string {
 func (*DecommissionBrokerResponse) ProtoMessage() {}
 
 func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4831,7 +5156,7 @@ func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{61}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *DecommissionBrokerResponse) GetBroker() *BrokerSummary {
@@ -4872,7 +5197,7 @@ type UnregisterBrokerRequest struct {
 
 func (x *UnregisterBrokerRequest) Reset() {
 	*x = UnregisterBrokerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4884,7 +5209,7 @@ func (x *UnregisterBrokerRequest) String() string {
 func (*UnregisterBrokerRequest) ProtoMessage() {}
 
 func (x *UnregisterBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4897,7 +5222,7 @@ func (x *UnregisterBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterBrokerRequest.ProtoReflect.Descriptor instead.
 func (*UnregisterBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{62}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *UnregisterBrokerRequest) GetBrokerId() int32 {
@@ -4922,7 +5247,7 @@ type UnregisterBrokerResponse struct {
 
 func (x *UnregisterBrokerResponse) Reset() {
 	*x = UnregisterBrokerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4934,7 +5259,7 @@ func (x *UnregisterBrokerResponse) String() string {
 func (*UnregisterBrokerResponse) ProtoMessage() {}
 
 func (x *UnregisterBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4947,7 +5272,7 @@ func (x *UnregisterBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterBrokerResponse.ProtoReflect.Descriptor instead.
 func (*UnregisterBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{63}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{67}
 }
 
 type ReplaceDiskRequest struct {
@@ -4960,7 +5285,7 @@ type ReplaceDiskRequest struct {
 
 func (x *ReplaceDiskRequest) Reset() {
 	*x = ReplaceDiskRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4972,7 +5297,7 @@ func (x *ReplaceDiskRequest) String() string {
 func (*ReplaceDiskRequest) ProtoMessage() {}
 
 func (x *ReplaceDiskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4985,7 +5310,7 @@ func (x *ReplaceDiskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceDiskRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceDiskRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{64}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *ReplaceDiskRequest) GetNodeId() int32 {
@@ -5013,7 +5338,7 @@ type ReplaceDiskResponse struct {
 
 func (x *ReplaceDiskResponse) Reset() {
 	*x = ReplaceDiskResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5025,7 +5350,7 @@ func (x *ReplaceDiskResponse) String() string {
 func (*ReplaceDiskResponse) ProtoMessage() {}
 
 func (x *ReplaceDiskResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5038,7 +5363,7 @@ func (x *ReplaceDiskResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceDiskResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceDiskResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{65}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReplaceDiskResponse) GetBroker() *BrokerSummary {
@@ -5076,7 +5401,7 @@ type AddControllerRequest struct {
 
 func (x *AddControllerRequest) Reset() {
 	*x = AddControllerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5088,7 +5413,7 @@ func (x *AddControllerRequest) String() string {
 func (*AddControllerRequest) ProtoMessage() {}
 
 func (x *AddControllerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5101,7 +5426,7 @@ func (x *AddControllerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddControllerRequest.ProtoReflect.Descriptor instead.
 func (*AddControllerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{66}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *AddControllerRequest) GetNodeId() int32 {
@@ -5156,7 +5481,7 @@ type ControllerRef struct {
 
 func (x *ControllerRef) Reset() {
 	*x = ControllerRef{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5168,7 +5493,7 @@ func (x *ControllerRef) String() string {
 func (*ControllerRef) ProtoMessage() {}
 
 func (x *ControllerRef) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5181,7 +5506,7 @@ func (x *ControllerRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerRef.ProtoReflect.Descriptor instead.
 func (*ControllerRef) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{67}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *ControllerRef) GetNodeId() int32 {
@@ -5207,7 +5532,7 @@ type AddControllerResponse struct {
 
 func (x *AddControllerResponse) Reset() {
 	*x = AddControllerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5219,7 +5544,7 @@ func (x *AddControllerResponse) String() string {
 func (*AddControllerResponse) ProtoMessage() {}
 
 func (x *AddControllerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5232,7 +5557,7 @@ func (x *AddControllerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddControllerResponse.ProtoReflect.Descriptor instead.
 func (*AddControllerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{68}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *AddControllerResponse) GetPeers() []*QuorumPeer {
@@ -5252,7 +5577,7 @@ type RemoveControllerRequest struct {
 
 func (x *RemoveControllerRequest) Reset() {
 	*x = RemoveControllerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5264,7 +5589,7 @@ func (x *RemoveControllerRequest) String() string {
 func (*RemoveControllerRequest) ProtoMessage() {}
 
 func (x *RemoveControllerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5277,7 +5602,7 @@ func (x *RemoveControllerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveControllerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveControllerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{69}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *RemoveControllerRequest) GetController() *ControllerRef {
@@ -5303,7 +5628,7 @@ type RemoveControllerResponse struct {
 
 func (x *RemoveControllerResponse) Reset() {
 	*x = RemoveControllerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5315,7 +5640,7 @@ func (x *RemoveControllerResponse) String() string {
 func (*RemoveControllerResponse) ProtoMessage() {}
 
 func (x *RemoveControllerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5328,7 +5653,7 @@ func (x *RemoveControllerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveControllerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveControllerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{70}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RemoveControllerResponse) GetPeers() []*QuorumPeer {
@@ -5348,7 +5673,7 @@ type TransferControllerLeadershipRequest struct {
 
 func (x *TransferControllerLeadershipRequest) Reset() {
 	*x = TransferControllerLeadershipRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5360,7 +5685,7 @@ func (x *TransferControllerLeadershipRequest) String() string {
 func (*TransferControllerLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferControllerLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5373,7 +5698,7 @@ func (x *TransferControllerLeadershipRequest) ProtoReflect() protoreflect.Messag
 
 // Deprecated: Use TransferControllerLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferControllerLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{71}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TransferControllerLeadershipRequest) GetNodeId() int32 {
@@ -5400,7 +5725,7 @@ type TransferControllerLeadershipResponse struct {
 
 func (x *TransferControllerLeadershipResponse) Reset() {
 	*x = TransferControllerLeadershipResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5412,7 +5737,7 @@ func (x *TransferControllerLeadershipResponse) String() string {
 func (*TransferControllerLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferControllerLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5425,7 +5750,7 @@ func (x *TransferControllerLeadershipResponse) ProtoReflect() protoreflect.Messa
 
 // Deprecated: Use TransferControllerLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferControllerLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{72}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *TransferControllerLeadershipResponse) GetLeaderId() int32 {
@@ -5451,7 +5776,7 @@ type FinalizeFeatureLevelRequest struct {
 
 func (x *FinalizeFeatureLevelRequest) Reset() {
 	*x = FinalizeFeatureLevelRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5463,7 +5788,7 @@ func (x *FinalizeFeatureLevelRequest) String() string {
 func (*FinalizeFeatureLevelRequest) ProtoMessage() {}
 
 func (x *FinalizeFeatureLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5476,7 +5801,7 @@ func (x *FinalizeFeatureLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeFeatureLevelRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeFeatureLevelRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{73}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *FinalizeFeatureLevelRequest) GetValidateOnly() bool {
@@ -5496,7 +5821,7 @@ type FinalizeFeatureLevelResponse struct {
 
 func (x *FinalizeFeatureLevelResponse) Reset() {
 	*x = FinalizeFeatureLevelResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5508,7 +5833,7 @@ func (x *FinalizeFeatureLevelResponse) String() string {
 func (*FinalizeFeatureLevelResponse) ProtoMessage() {}
 
 func (x *FinalizeFeatureLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5521,7 +5846,7 @@ func (x *FinalizeFeatureLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeFeatureLevelResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeFeatureLevelResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{74}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *FinalizeFeatureLevelResponse) GetFeatureLevel() int32 {
@@ -5550,7 +5875,7 @@ type AclRule struct {
 
 func (x *AclRule) Reset() {
 	*x = AclRule{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5562,7 +5887,7 @@ func (x *AclRule) String() string {
 func (*AclRule) ProtoMessage() {}
 
 func (x *AclRule) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5575,7 +5900,7 @@ func (x *AclRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclRule.ProtoReflect.Descriptor instead.
 func (*AclRule) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{75}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *AclRule) GetPrincipal() *AclName {
@@ -5616,7 +5941,7 @@ type AclName struct {
 
 func (x *AclName) Reset() {
 	*x = AclName{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5628,7 +5953,7 @@ func (x *AclName) String() string {
 func (*AclName) ProtoMessage() {}
 
 func (x *AclName) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5641,7 +5966,7 @@ func (x *AclName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclName.ProtoReflect.Descriptor instead.
 func (*AclName) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{76}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *AclName) GetText() string {
@@ -5670,7 +5995,7 @@ type PrincipalQuota struct {
 
 func (x *PrincipalQuota) Reset() {
 	*x = PrincipalQuota{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5682,7 +6007,7 @@ func (x *PrincipalQuota) String() string {
 func (*PrincipalQuota) ProtoMessage() {}
 
 func (x *PrincipalQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5695,7 +6020,7 @@ func (x *PrincipalQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrincipalQuota.ProtoReflect.Descriptor instead.
 func (*PrincipalQuota) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{77}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *PrincipalQuota) GetPrincipal() *AclName {
@@ -5738,7 +6063,7 @@ type AlterAccessRequest struct {
 
 func (x *AlterAccessRequest) Reset() {
 	*x = AlterAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5750,7 +6075,7 @@ func (x *AlterAccessRequest) String() string {
 func (*AlterAccessRequest) ProtoMessage() {}
 
 func (x *AlterAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5763,7 +6088,7 @@ func (x *AlterAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterAccessRequest.ProtoReflect.Descriptor instead.
 func (*AlterAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{78}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *AlterAccessRequest) GetAddedRules() []*AclRule {
@@ -5803,7 +6128,7 @@ type AlterAccessResponse struct {
 
 func (x *AlterAccessResponse) Reset() {
 	*x = AlterAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5815,7 +6140,7 @@ func (x *AlterAccessResponse) String() string {
 func (*AlterAccessResponse) ProtoMessage() {}
 
 func (x *AlterAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5828,7 +6153,7 @@ func (x *AlterAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterAccessResponse.ProtoReflect.Descriptor instead.
 func (*AlterAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{79}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *AlterAccessResponse) GetChanged() bool {
@@ -5846,7 +6171,7 @@ type DescribeAccessRequest struct {
 
 func (x *DescribeAccessRequest) Reset() {
 	*x = DescribeAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5858,7 +6183,7 @@ func (x *DescribeAccessRequest) String() string {
 func (*DescribeAccessRequest) ProtoMessage() {}
 
 func (x *DescribeAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5871,7 +6196,7 @@ func (x *DescribeAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccessRequest.ProtoReflect.Descriptor instead.
 func (*DescribeAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{80}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{84}
 }
 
 type DescribeAccessResponse struct {
@@ -5884,7 +6209,7 @@ type DescribeAccessResponse struct {
 
 func (x *DescribeAccessResponse) Reset() {
 	*x = DescribeAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5896,7 +6221,7 @@ func (x *DescribeAccessResponse) String() string {
 func (*DescribeAccessResponse) ProtoMessage() {}
 
 func (x *DescribeAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5909,7 +6234,7 @@ func (x *DescribeAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccessResponse.ProtoReflect.Descriptor instead.
 func (*DescribeAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{81}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{85}
 }
 
 func (x *DescribeAccessResponse) GetRules() []*AclRule {
@@ -5938,7 +6263,7 @@ type CheckAccessRequest struct {
 
 func (x *CheckAccessRequest) Reset() {
 	*x = CheckAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5950,7 +6275,7 @@ func (x *CheckAccessRequest) String() string {
 func (*CheckAccessRequest) ProtoMessage() {}
 
 func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5963,7 +6288,7 @@ func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessRequest.ProtoReflect.Descriptor instead.
 func (*CheckAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{82}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *CheckAccessRequest) GetPrincipal() string {
@@ -6005,7 +6330,7 @@ type CheckAccessResponse struct {
 
 func (x *CheckAccessResponse) Reset() {
 	*x = CheckAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6017,7 +6342,7 @@ func (x *CheckAccessResponse) String() string {
 func (*CheckAccessResponse) ProtoMessage() {}
 
 func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6030,7 +6355,7 @@ func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessResponse.ProtoReflect.Descriptor instead.
 func (*CheckAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{83}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CheckAccessResponse) GetAllowed() bool {
@@ -6062,7 +6387,7 @@ type DescribeCallerRequest struct {
 
 func (x *DescribeCallerRequest) Reset() {
 	*x = DescribeCallerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6074,7 +6399,7 @@ func (x *DescribeCallerRequest) String() string {
 func (*DescribeCallerRequest) ProtoMessage() {}
 
 func (x *DescribeCallerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6087,7 +6412,7 @@ func (x *DescribeCallerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeCallerRequest.ProtoReflect.Descriptor instead.
 func (*DescribeCallerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{84}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{88}
 }
 
 type DescribeCallerResponse struct {
@@ -6102,7 +6427,7 @@ type DescribeCallerResponse struct {
 
 func (x *DescribeCallerResponse) Reset() {
 	*x = DescribeCallerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6114,7 +6439,7 @@ func (x *DescribeCallerResponse) String() string {
 func (*DescribeCallerResponse) ProtoMessage() {}
 
 func (x *DescribeCallerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6127,7 +6452,7 @@ func (x *DescribeCallerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeCallerResponse.ProtoReflect.Descriptor instead.
 func (*DescribeCallerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{85}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *DescribeCallerResponse) GetPrincipal() string {
@@ -6333,10 +6658,11 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\abrokers\x18\a \x03(\v2\x1a.taffrail.v1.BrokerSummaryR\abrokers\x122\n" +
 	"\x06health\x18\b \x01(\v2\x1a.taffrail.v1.ClusterHealthR\x06health\x124\n" +
 	"\averdict\x18\t \x01(\v2\x1a.taffrail.v1.HealthVerdictR\averdictB\x17\n" +
-	"\x15_active_controller_id\"a\n" +
+	"\x15_active_controller_id\"\x97\x01\n" +
 	"\rHealthVerdict\x12\x18\n" +
 	"\ahealthy\x18\x01 \x01(\bR\ahealthy\x126\n" +
-	"\bproblems\x18\x02 \x03(\v2\x1a.taffrail.v1.HealthProblemR\bproblems\"A\n" +
+	"\bproblems\x18\x02 \x03(\v2\x1a.taffrail.v1.HealthProblemR\bproblems\x124\n" +
+	"\anotices\x18\x03 \x03(\v2\x1a.taffrail.v1.HealthProblemR\anotices\"A\n" +
 	"\rHealthProblem\x12\x18\n" +
 	"\asummary\x18\x01 \x01(\tR\asummary\x12\x16\n" +
 	"\x06advice\x18\x02 \x01(\tR\x06advice\"\xa2\x03\n" +
@@ -6525,7 +6851,33 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\achanged\x18\x04 \x01(\bR\achanged\x12(\n" +
 	"\x05error\x18\x05 \x01(\v2\x12.google.rpc.StatusR\x05errorB\f\n" +
 	"\n" +
-	"_leader_id\"\xd3\x01\n" +
+	"_leader_id\"\x8d\x01\n" +
+	"\x11AcceptLossRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x02 \x03(\x05R\n" +
+	"partitions\x12\x1d\n" +
+	"\n" +
+	"all_topics\x18\x03 \x01(\bR\tallTopics\x12#\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"v\n" +
+	"\x12AcceptLossResponse\x127\n" +
+	"\aresults\x18\x01 \x03(\v2\x1d.taffrail.v1.AcceptLossResultR\aresults\x12'\n" +
+	"\x0fremaining_count\x18\x02 \x01(\x05R\x0eremainingCount\"\x83\x02\n" +
+	"\x10AcceptLossResult\x127\n" +
+	"\tpartition\x18\x01 \x01(\v2\x19.taffrail.v1.PartitionRefR\tpartition\x12,\n" +
+	"\x05cause\x18\x02 \x01(\x0e2\x16.taffrail.v1.LossCauseR\x05cause\x12 \n" +
+	"\tleader_id\x18\x03 \x01(\x05H\x00R\bleaderId\x88\x01\x01\x12.\n" +
+	"\x06ranges\x18\x04 \x03(\v2\x16.taffrail.v1.LostRangeR\x06ranges\x12(\n" +
+	"\x05error\x18\x05 \x01(\v2\x12.google.rpc.StatusR\x05errorB\f\n" +
+	"\n" +
+	"_leader_id\"|\n" +
+	"\tLostRange\x12\x1f\n" +
+	"\vfrom_offset\x18\x01 \x01(\x03R\n" +
+	"fromOffset\x12\"\n" +
+	"\n" +
+	"end_offset\x18\x02 \x01(\x03H\x00R\tendOffset\x88\x01\x01\x12\x1b\n" +
+	"\tkept_path\x18\x03 \x01(\tR\bkeptPathB\r\n" +
+	"\v_end_offset\"\xd3\x01\n" +
 	"\x19DecommissionBrokerRequest\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12\x16\n" +
 	"\x06cancel\x18\x02 \x01(\bR\x06cancel\x12>\n" +
@@ -6664,7 +7016,15 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\fElectionType\x12\x1d\n" +
 	"\x19ELECTION_TYPE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13ELECTION_TYPE_CLEAN\x10\x01\x12\x19\n" +
-	"\x15ELECTION_TYPE_UNCLEAN\x10\x02*\xe0\x01\n" +
+	"\x15ELECTION_TYPE_UNCLEAN\x10\x02*\xd8\x01\n" +
+	"\tLossCause\x12\x1a\n" +
+	"\x16LOSS_CAUSE_UNSPECIFIED\x10\x00\x12\x18\n" +
+	"\x14LOSS_CAUSE_TORN_TAIL\x10\x01\x12\x1a\n" +
+	"\x16LOSS_CAUSE_FAILED_DISK\x10\x02\x12\x1f\n" +
+	"\x1bLOSS_CAUSE_UNCLEAN_ELECTION\x10\x03\x12\x18\n" +
+	"\x14LOSS_CAUSE_SHORT_LOG\x10\x04\x12\x1a\n" +
+	"\x16LOSS_CAUSE_DAMAGED_LOG\x10\x05\x12\"\n" +
+	"\x1eLOSS_CAUSE_NO_COMPLETE_REPLICA\x10\x06*\xe0\x01\n" +
 	"\fAclOperation\x12\x1d\n" +
 	"\x19ACL_OPERATION_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12ACL_OPERATION_READ\x10\x01\x12\x17\n" +
@@ -6678,7 +7038,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x1dACL_RESOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ACL_RESOURCE_KIND_TOPIC\x10\x01\x12\x1b\n" +
 	"\x17ACL_RESOURCE_KIND_GROUP\x10\x02\x12\x1d\n" +
-	"\x19ACL_RESOURCE_KIND_CLUSTER\x10\x032\xff\x12\n" +
+	"\x19ACL_RESOURCE_KIND_CLUSTER\x10\x032\xce\x13\n" +
 	"\fAdminService\x12P\n" +
 	"\vCreateTopic\x12\x1f.taffrail.v1.CreateTopicRequest\x1a .taffrail.v1.CreateTopicResponse\x12P\n" +
 	"\vDeleteTopic\x12\x1f.taffrail.v1.DeleteTopicRequest\x1a .taffrail.v1.DeleteTopicResponse\x12M\n" +
@@ -6695,7 +7055,9 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x12ReassignPartitions\x12&.taffrail.v1.ReassignPartitionsRequest\x1a'.taffrail.v1.ReassignPartitionsResponse\x12_\n" +
 	"\x10PlanReassignment\x12$.taffrail.v1.PlanReassignmentRequest\x1a%.taffrail.v1.PlanReassignmentResponse\x12b\n" +
 	"\x11ListReassignments\x12%.taffrail.v1.ListReassignmentsRequest\x1a&.taffrail.v1.ListReassignmentsResponse\x12S\n" +
-	"\fElectLeaders\x12 .taffrail.v1.ElectLeadersRequest\x1a!.taffrail.v1.ElectLeadersResponse\x12e\n" +
+	"\fElectLeaders\x12 .taffrail.v1.ElectLeadersRequest\x1a!.taffrail.v1.ElectLeadersResponse\x12M\n" +
+	"\n" +
+	"AcceptLoss\x12\x1e.taffrail.v1.AcceptLossRequest\x1a\x1f.taffrail.v1.AcceptLossResponse\x12e\n" +
 	"\x12DecommissionBroker\x12&.taffrail.v1.DecommissionBrokerRequest\x1a'.taffrail.v1.DecommissionBrokerResponse\x12_\n" +
 	"\x10UnregisterBroker\x12$.taffrail.v1.UnregisterBrokerRequest\x1a%.taffrail.v1.UnregisterBrokerResponse\x12P\n" +
 	"\vReplaceDisk\x12\x1f.taffrail.v1.ReplaceDiskRequest\x1a .taffrail.v1.ReplaceDiskResponse\x12V\n" +
@@ -6721,8 +7083,8 @@ func file_taffrail_v1_admin_service_proto_rawDescGZIP() []byte {
 	return file_taffrail_v1_admin_service_proto_rawDescData
 }
 
-var file_taffrail_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 10)
-var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 88)
+var file_taffrail_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
+var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
 var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(ConfigSource)(0),                            // 0: taffrail.v1.ConfigSource
 	(ReplicaState)(0),                            // 1: taffrail.v1.ReplicaState
@@ -6732,252 +7094,265 @@ var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(DirectoryState)(0),                          // 5: taffrail.v1.DirectoryState
 	(ClusterEventKind)(0),                        // 6: taffrail.v1.ClusterEventKind
 	(ElectionType)(0),                            // 7: taffrail.v1.ElectionType
-	(AclOperation)(0),                            // 8: taffrail.v1.AclOperation
-	(AclResourceKind)(0),                         // 9: taffrail.v1.AclResourceKind
-	(*CreateTopicRequest)(nil),                   // 10: taffrail.v1.CreateTopicRequest
-	(*ReplicaAssignment)(nil),                    // 11: taffrail.v1.ReplicaAssignment
-	(*CreateTopicResponse)(nil),                  // 12: taffrail.v1.CreateTopicResponse
-	(*DeleteTopicRequest)(nil),                   // 13: taffrail.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),                  // 14: taffrail.v1.DeleteTopicResponse
-	(*ListTopicsRequest)(nil),                    // 15: taffrail.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),                   // 16: taffrail.v1.ListTopicsResponse
-	(*TopicSummary)(nil),                         // 17: taffrail.v1.TopicSummary
-	(*TopicStatistics)(nil),                      // 18: taffrail.v1.TopicStatistics
-	(*DescribeTopicRequest)(nil),                 // 19: taffrail.v1.DescribeTopicRequest
-	(*DescribeTopicResponse)(nil),                // 20: taffrail.v1.DescribeTopicResponse
-	(*TopicDescription)(nil),                     // 21: taffrail.v1.TopicDescription
-	(*ConfigEntry)(nil),                          // 22: taffrail.v1.ConfigEntry
-	(*PartitionDescription)(nil),                 // 23: taffrail.v1.PartitionDescription
-	(*PartitionOffsets)(nil),                     // 24: taffrail.v1.PartitionOffsets
-	(*ReplicaDescription)(nil),                   // 25: taffrail.v1.ReplicaDescription
-	(*ReplicaProgress)(nil),                      // 26: taffrail.v1.ReplicaProgress
-	(*AlterTopicConfigRequest)(nil),              // 27: taffrail.v1.AlterTopicConfigRequest
-	(*AlterTopicConfigResponse)(nil),             // 28: taffrail.v1.AlterTopicConfigResponse
-	(*CreatePartitionsRequest)(nil),              // 29: taffrail.v1.CreatePartitionsRequest
-	(*CreatePartitionsResponse)(nil),             // 30: taffrail.v1.CreatePartitionsResponse
-	(*PartitionRef)(nil),                         // 31: taffrail.v1.PartitionRef
-	(*DeleteRecordsRequest)(nil),                 // 32: taffrail.v1.DeleteRecordsRequest
-	(*DeleteRecordsTarget)(nil),                  // 33: taffrail.v1.DeleteRecordsTarget
-	(*DeleteRecordsResponse)(nil),                // 34: taffrail.v1.DeleteRecordsResponse
-	(*DeleteRecordsResult)(nil),                  // 35: taffrail.v1.DeleteRecordsResult
-	(*DescribeClusterRequest)(nil),               // 36: taffrail.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil),              // 37: taffrail.v1.DescribeClusterResponse
-	(*HealthVerdict)(nil),                        // 38: taffrail.v1.HealthVerdict
-	(*HealthProblem)(nil),                        // 39: taffrail.v1.HealthProblem
-	(*BrokerSummary)(nil),                        // 40: taffrail.v1.BrokerSummary
-	(*ClusterHealth)(nil),                        // 41: taffrail.v1.ClusterHealth
-	(*DescribeQuorumRequest)(nil),                // 42: taffrail.v1.DescribeQuorumRequest
-	(*DescribeQuorumResponse)(nil),               // 43: taffrail.v1.DescribeQuorumResponse
-	(*SharedNodeId)(nil),                         // 44: taffrail.v1.SharedNodeId
-	(*QuorumPeer)(nil),                           // 45: taffrail.v1.QuorumPeer
-	(*DescribeBrokerRequest)(nil),                // 46: taffrail.v1.DescribeBrokerRequest
-	(*DescribeBrokerResponse)(nil),               // 47: taffrail.v1.DescribeBrokerResponse
-	(*BrokerDescription)(nil),                    // 48: taffrail.v1.BrokerDescription
-	(*BrokerSetting)(nil),                        // 49: taffrail.v1.BrokerSetting
-	(*BrokerEndpoint)(nil),                       // 50: taffrail.v1.BrokerEndpoint
-	(*DirectoryDescription)(nil),                 // 51: taffrail.v1.DirectoryDescription
-	(*WatchClusterRequest)(nil),                  // 52: taffrail.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),                 // 53: taffrail.v1.WatchClusterResponse
-	(*ClusterEvent)(nil),                         // 54: taffrail.v1.ClusterEvent
-	(*PartitionEvent)(nil),                       // 55: taffrail.v1.PartitionEvent
-	(*ControllerEvent)(nil),                      // 56: taffrail.v1.ControllerEvent
-	(*ReassignPartitionsRequest)(nil),            // 57: taffrail.v1.ReassignPartitionsRequest
-	(*PartitionReassignment)(nil),                // 58: taffrail.v1.PartitionReassignment
-	(*CancelReassignment)(nil),                   // 59: taffrail.v1.CancelReassignment
-	(*ReassignPartitionsResponse)(nil),           // 60: taffrail.v1.ReassignPartitionsResponse
-	(*ReassignmentResult)(nil),                   // 61: taffrail.v1.ReassignmentResult
-	(*PlanReassignmentRequest)(nil),              // 62: taffrail.v1.PlanReassignmentRequest
-	(*PlanReassignmentResponse)(nil),             // 63: taffrail.v1.PlanReassignmentResponse
-	(*ListReassignmentsRequest)(nil),             // 64: taffrail.v1.ListReassignmentsRequest
-	(*ListReassignmentsResponse)(nil),            // 65: taffrail.v1.ListReassignmentsResponse
-	(*ReassignmentStatus)(nil),                   // 66: taffrail.v1.ReassignmentStatus
-	(*ElectLeadersRequest)(nil),                  // 67: taffrail.v1.ElectLeadersRequest
-	(*ElectLeadersResponse)(nil),                 // 68: taffrail.v1.ElectLeadersResponse
-	(*ElectLeadersResult)(nil),                   // 69: taffrail.v1.ElectLeadersResult
-	(*DecommissionBrokerRequest)(nil),            // 70: taffrail.v1.DecommissionBrokerRequest
-	(*DecommissionBrokerResponse)(nil),           // 71: taffrail.v1.DecommissionBrokerResponse
-	(*UnregisterBrokerRequest)(nil),              // 72: taffrail.v1.UnregisterBrokerRequest
-	(*UnregisterBrokerResponse)(nil),             // 73: taffrail.v1.UnregisterBrokerResponse
-	(*ReplaceDiskRequest)(nil),                   // 74: taffrail.v1.ReplaceDiskRequest
-	(*ReplaceDiskResponse)(nil),                  // 75: taffrail.v1.ReplaceDiskResponse
-	(*AddControllerRequest)(nil),                 // 76: taffrail.v1.AddControllerRequest
-	(*ControllerRef)(nil),                        // 77: taffrail.v1.ControllerRef
-	(*AddControllerResponse)(nil),                // 78: taffrail.v1.AddControllerResponse
-	(*RemoveControllerRequest)(nil),              // 79: taffrail.v1.RemoveControllerRequest
-	(*RemoveControllerResponse)(nil),             // 80: taffrail.v1.RemoveControllerResponse
-	(*TransferControllerLeadershipRequest)(nil),  // 81: taffrail.v1.TransferControllerLeadershipRequest
-	(*TransferControllerLeadershipResponse)(nil), // 82: taffrail.v1.TransferControllerLeadershipResponse
-	(*FinalizeFeatureLevelRequest)(nil),          // 83: taffrail.v1.FinalizeFeatureLevelRequest
-	(*FinalizeFeatureLevelResponse)(nil),         // 84: taffrail.v1.FinalizeFeatureLevelResponse
-	(*AclRule)(nil),                              // 85: taffrail.v1.AclRule
-	(*AclName)(nil),                              // 86: taffrail.v1.AclName
-	(*PrincipalQuota)(nil),                       // 87: taffrail.v1.PrincipalQuota
-	(*AlterAccessRequest)(nil),                   // 88: taffrail.v1.AlterAccessRequest
-	(*AlterAccessResponse)(nil),                  // 89: taffrail.v1.AlterAccessResponse
-	(*DescribeAccessRequest)(nil),                // 90: taffrail.v1.DescribeAccessRequest
-	(*DescribeAccessResponse)(nil),               // 91: taffrail.v1.DescribeAccessResponse
-	(*CheckAccessRequest)(nil),                   // 92: taffrail.v1.CheckAccessRequest
-	(*CheckAccessResponse)(nil),                  // 93: taffrail.v1.CheckAccessResponse
-	(*DescribeCallerRequest)(nil),                // 94: taffrail.v1.DescribeCallerRequest
-	(*DescribeCallerResponse)(nil),               // 95: taffrail.v1.DescribeCallerResponse
-	nil,                                          // 96: taffrail.v1.CreateTopicRequest.ConfigsEntry
-	nil,                                          // 97: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	(Partitioner)(0),                             // 98: taffrail.v1.Partitioner
-	(*durationpb.Duration)(nil),                  // 99: google.protobuf.Duration
-	(*status.Status)(nil),                        // 100: google.rpc.Status
-	(*MetadataVersion)(nil),                      // 101: taffrail.v1.MetadataVersion
-	(*timestamppb.Timestamp)(nil),                // 102: google.protobuf.Timestamp
+	(LossCause)(0),                               // 8: taffrail.v1.LossCause
+	(AclOperation)(0),                            // 9: taffrail.v1.AclOperation
+	(AclResourceKind)(0),                         // 10: taffrail.v1.AclResourceKind
+	(*CreateTopicRequest)(nil),                   // 11: taffrail.v1.CreateTopicRequest
+	(*ReplicaAssignment)(nil),                    // 12: taffrail.v1.ReplicaAssignment
+	(*CreateTopicResponse)(nil),                  // 13: taffrail.v1.CreateTopicResponse
+	(*DeleteTopicRequest)(nil),                   // 14: taffrail.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),                  // 15: taffrail.v1.DeleteTopicResponse
+	(*ListTopicsRequest)(nil),                    // 16: taffrail.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),                   // 17: taffrail.v1.ListTopicsResponse
+	(*TopicSummary)(nil),                         // 18: taffrail.v1.TopicSummary
+	(*TopicStatistics)(nil),                      // 19: taffrail.v1.TopicStatistics
+	(*DescribeTopicRequest)(nil),                 // 20: taffrail.v1.DescribeTopicRequest
+	(*DescribeTopicResponse)(nil),                // 21: taffrail.v1.DescribeTopicResponse
+	(*TopicDescription)(nil),                     // 22: taffrail.v1.TopicDescription
+	(*ConfigEntry)(nil),                          // 23: taffrail.v1.ConfigEntry
+	(*PartitionDescription)(nil),                 // 24: taffrail.v1.PartitionDescription
+	(*PartitionOffsets)(nil),                     // 25: taffrail.v1.PartitionOffsets
+	(*ReplicaDescription)(nil),                   // 26: taffrail.v1.ReplicaDescription
+	(*ReplicaProgress)(nil),                      // 27: taffrail.v1.ReplicaProgress
+	(*AlterTopicConfigRequest)(nil),              // 28: taffrail.v1.AlterTopicConfigRequest
+	(*AlterTopicConfigResponse)(nil),             // 29: taffrail.v1.AlterTopicConfigResponse
+	(*CreatePartitionsRequest)(nil),              // 30: taffrail.v1.CreatePartitionsRequest
+	(*CreatePartitionsResponse)(nil),             // 31: taffrail.v1.CreatePartitionsResponse
+	(*PartitionRef)(nil),                         // 32: taffrail.v1.PartitionRef
+	(*DeleteRecordsRequest)(nil),                 // 33: taffrail.v1.DeleteRecordsRequest
+	(*DeleteRecordsTarget)(nil),                  // 34: taffrail.v1.DeleteRecordsTarget
+	(*DeleteRecordsResponse)(nil),                // 35: taffrail.v1.DeleteRecordsResponse
+	(*DeleteRecordsResult)(nil),                  // 36: taffrail.v1.DeleteRecordsResult
+	(*DescribeClusterRequest)(nil),               // 37: taffrail.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil),              // 38: taffrail.v1.DescribeClusterResponse
+	(*HealthVerdict)(nil),                        // 39: taffrail.v1.HealthVerdict
+	(*HealthProblem)(nil),                        // 40: taffrail.v1.HealthProblem
+	(*BrokerSummary)(nil),                        // 41: taffrail.v1.BrokerSummary
+	(*ClusterHealth)(nil),                        // 42: taffrail.v1.ClusterHealth
+	(*DescribeQuorumRequest)(nil),                // 43: taffrail.v1.DescribeQuorumRequest
+	(*DescribeQuorumResponse)(nil),               // 44: taffrail.v1.DescribeQuorumResponse
+	(*SharedNodeId)(nil),                         // 45: taffrail.v1.SharedNodeId
+	(*QuorumPeer)(nil),                           // 46: taffrail.v1.QuorumPeer
+	(*DescribeBrokerRequest)(nil),                // 47: taffrail.v1.DescribeBrokerRequest
+	(*DescribeBrokerResponse)(nil),               // 48: taffrail.v1.DescribeBrokerResponse
+	(*BrokerDescription)(nil),                    // 49: taffrail.v1.BrokerDescription
+	(*BrokerSetting)(nil),                        // 50: taffrail.v1.BrokerSetting
+	(*BrokerEndpoint)(nil),                       // 51: taffrail.v1.BrokerEndpoint
+	(*DirectoryDescription)(nil),                 // 52: taffrail.v1.DirectoryDescription
+	(*WatchClusterRequest)(nil),                  // 53: taffrail.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),                 // 54: taffrail.v1.WatchClusterResponse
+	(*ClusterEvent)(nil),                         // 55: taffrail.v1.ClusterEvent
+	(*PartitionEvent)(nil),                       // 56: taffrail.v1.PartitionEvent
+	(*ControllerEvent)(nil),                      // 57: taffrail.v1.ControllerEvent
+	(*ReassignPartitionsRequest)(nil),            // 58: taffrail.v1.ReassignPartitionsRequest
+	(*PartitionReassignment)(nil),                // 59: taffrail.v1.PartitionReassignment
+	(*CancelReassignment)(nil),                   // 60: taffrail.v1.CancelReassignment
+	(*ReassignPartitionsResponse)(nil),           // 61: taffrail.v1.ReassignPartitionsResponse
+	(*ReassignmentResult)(nil),                   // 62: taffrail.v1.ReassignmentResult
+	(*PlanReassignmentRequest)(nil),              // 63: taffrail.v1.PlanReassignmentRequest
+	(*PlanReassignmentResponse)(nil),             // 64: taffrail.v1.PlanReassignmentResponse
+	(*ListReassignmentsRequest)(nil),             // 65: taffrail.v1.ListReassignmentsRequest
+	(*ListReassignmentsResponse)(nil),            // 66: taffrail.v1.ListReassignmentsResponse
+	(*ReassignmentStatus)(nil),                   // 67: taffrail.v1.ReassignmentStatus
+	(*ElectLeadersRequest)(nil),                  // 68: taffrail.v1.ElectLeadersRequest
+	(*ElectLeadersResponse)(nil),                 // 69: taffrail.v1.ElectLeadersResponse
+	(*ElectLeadersResult)(nil),                   // 70: taffrail.v1.ElectLeadersResult
+	(*AcceptLossRequest)(nil),                    // 71: taffrail.v1.AcceptLossRequest
+	(*AcceptLossResponse)(nil),                   // 72: taffrail.v1.AcceptLossResponse
+	(*AcceptLossResult)(nil),                     // 73: taffrail.v1.AcceptLossResult
+	(*LostRange)(nil),                            // 74: taffrail.v1.LostRange
+	(*DecommissionBrokerRequest)(nil),            // 75: taffrail.v1.DecommissionBrokerRequest
+	(*DecommissionBrokerResponse)(nil),           // 76: taffrail.v1.DecommissionBrokerResponse
+	(*UnregisterBrokerRequest)(nil),              // 77: taffrail.v1.UnregisterBrokerRequest
+	(*UnregisterBrokerResponse)(nil),             // 78: taffrail.v1.UnregisterBrokerResponse
+	(*ReplaceDiskRequest)(nil),                   // 79: taffrail.v1.ReplaceDiskRequest
+	(*ReplaceDiskResponse)(nil),                  // 80: taffrail.v1.ReplaceDiskResponse
+	(*AddControllerRequest)(nil),                 // 81: taffrail.v1.AddControllerRequest
+	(*ControllerRef)(nil),                        // 82: taffrail.v1.ControllerRef
+	(*AddControllerResponse)(nil),                // 83: taffrail.v1.AddControllerResponse
+	(*RemoveControllerRequest)(nil),              // 84: taffrail.v1.RemoveControllerRequest
+	(*RemoveControllerResponse)(nil),             // 85: taffrail.v1.RemoveControllerResponse
+	(*TransferControllerLeadershipRequest)(nil),  // 86: taffrail.v1.TransferControllerLeadershipRequest
+	(*TransferControllerLeadershipResponse)(nil), // 87: taffrail.v1.TransferControllerLeadershipResponse
+	(*FinalizeFeatureLevelRequest)(nil),          // 88: taffrail.v1.FinalizeFeatureLevelRequest
+	(*FinalizeFeatureLevelResponse)(nil),         // 89: taffrail.v1.FinalizeFeatureLevelResponse
+	(*AclRule)(nil),                              // 90: taffrail.v1.AclRule
+	(*AclName)(nil),                              // 91: taffrail.v1.AclName
+	(*PrincipalQuota)(nil),                       // 92: taffrail.v1.PrincipalQuota
+	(*AlterAccessRequest)(nil),                   // 93: taffrail.v1.AlterAccessRequest
+	(*AlterAccessResponse)(nil),                  // 94: taffrail.v1.AlterAccessResponse
+	(*DescribeAccessRequest)(nil),                // 95: taffrail.v1.DescribeAccessRequest
+	(*DescribeAccessResponse)(nil),               // 96: taffrail.v1.DescribeAccessResponse
+	(*CheckAccessRequest)(nil),                   // 97: taffrail.v1.CheckAccessRequest
+	(*CheckAccessResponse)(nil),                  // 98: taffrail.v1.CheckAccessResponse
+	(*DescribeCallerRequest)(nil),                // 99: taffrail.v1.DescribeCallerRequest
+	(*DescribeCallerResponse)(nil),               // 100: taffrail.v1.DescribeCallerResponse
+	nil,                                          // 101: taffrail.v1.CreateTopicRequest.ConfigsEntry
+	nil,                                          // 102: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	(Partitioner)(0),                             // 103: taffrail.v1.Partitioner
+	(*durationpb.Duration)(nil),                  // 104: google.protobuf.Duration
+	(*status.Status)(nil),                        // 105: google.rpc.Status
+	(*MetadataVersion)(nil),                      // 106: taffrail.v1.MetadataVersion
+	(*timestamppb.Timestamp)(nil),                // 107: google.protobuf.Timestamp
 }
 var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
-	96,  // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
-	11,  // 1: taffrail.v1.CreateTopicRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
-	21,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	17,  // 3: taffrail.v1.ListTopicsResponse.topics:type_name -> taffrail.v1.TopicSummary
-	18,  // 4: taffrail.v1.TopicSummary.statistics:type_name -> taffrail.v1.TopicStatistics
-	21,  // 5: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	98,  // 6: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
-	22,  // 7: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
-	23,  // 8: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
+	101, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
+	12,  // 1: taffrail.v1.CreateTopicRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
+	22,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	18,  // 3: taffrail.v1.ListTopicsResponse.topics:type_name -> taffrail.v1.TopicSummary
+	19,  // 4: taffrail.v1.TopicSummary.statistics:type_name -> taffrail.v1.TopicStatistics
+	22,  // 5: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	103, // 6: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
+	23,  // 7: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
+	24,  // 8: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
 	0,   // 9: taffrail.v1.ConfigEntry.source:type_name -> taffrail.v1.ConfigSource
-	25,  // 10: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
-	24,  // 11: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
+	26,  // 10: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
+	25,  // 11: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
 	1,   // 12: taffrail.v1.ReplicaDescription.state:type_name -> taffrail.v1.ReplicaState
-	26,  // 13: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
-	99,  // 14: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
-	97,  // 15: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	22,  // 16: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
-	11,  // 17: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
-	23,  // 18: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
-	33,  // 19: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
-	31,  // 20: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
-	35,  // 21: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
-	31,  // 22: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
-	100, // 23: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
-	101, // 24: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	40,  // 25: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
-	41,  // 26: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
-	38,  // 27: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
-	39,  // 28: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
-	2,   // 29: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
-	45,  // 30: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	44,  // 31: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	99,  // 32: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
-	3,   // 33: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	99,  // 34: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
-	48,  // 35: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
-	40,  // 36: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
-	50,  // 37: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
-	51,  // 38: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	102, // 39: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	101, // 40: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
-	49,  // 41: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
-	4,   // 42: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
-	5,   // 43: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
-	6,   // 44: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	101, // 45: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	54,  // 46: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
-	40,  // 47: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
-	17,  // 48: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
-	17,  // 49: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
-	55,  // 50: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
-	56,  // 51: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
-	23,  // 52: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
-	58,  // 53: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	31,  // 54: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
-	11,  // 55: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
-	59,  // 56: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
-	61,  // 57: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
-	31,  // 58: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	66,  // 59: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	100, // 60: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
-	58,  // 61: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	66,  // 62: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	31,  // 63: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
-	7,   // 64: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	31,  // 65: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	69,  // 66: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	31,  // 67: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	100, // 68: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	40,  // 69: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	31,  // 70: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	40,  // 71: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	31,  // 72: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	77,  // 73: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	45,  // 74: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	77,  // 75: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	45,  // 76: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	86,  // 77: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
-	8,   // 78: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
-	9,   // 79: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	86,  // 80: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	86,  // 81: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	85,  // 82: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	85,  // 83: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	87,  // 84: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	85,  // 85: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	87,  // 86: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	8,   // 87: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	9,   // 88: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	85,  // 89: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	85,  // 90: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
-	87,  // 91: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
-	10,  // 92: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	13,  // 93: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	15,  // 94: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	19,  // 95: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	27,  // 96: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	29,  // 97: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	32,  // 98: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	36,  // 99: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	42,  // 100: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	46,  // 101: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	52,  // 102: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	57,  // 103: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	62,  // 104: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	64,  // 105: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	67,  // 106: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	70,  // 107: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	72,  // 108: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	74,  // 109: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	76,  // 110: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	79,  // 111: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	81,  // 112: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	83,  // 113: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	88,  // 114: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	90,  // 115: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	92,  // 116: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	94,  // 117: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
-	12,  // 118: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	14,  // 119: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	16,  // 120: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	20,  // 121: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	28,  // 122: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	30,  // 123: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	34,  // 124: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	37,  // 125: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	43,  // 126: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	47,  // 127: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	53,  // 128: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	60,  // 129: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	63,  // 130: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	65,  // 131: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	68,  // 132: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	71,  // 133: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	73,  // 134: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	75,  // 135: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	78,  // 136: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	80,  // 137: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	82,  // 138: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	84,  // 139: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	89,  // 140: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	91,  // 141: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	93,  // 142: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	95,  // 143: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
-	118, // [118:144] is the sub-list for method output_type
-	92,  // [92:118] is the sub-list for method input_type
-	92,  // [92:92] is the sub-list for extension type_name
-	92,  // [92:92] is the sub-list for extension extendee
-	0,   // [0:92] is the sub-list for field type_name
+	27,  // 13: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
+	104, // 14: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
+	102, // 15: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	23,  // 16: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
+	12,  // 17: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
+	24,  // 18: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
+	34,  // 19: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
+	32,  // 20: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
+	36,  // 21: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
+	32,  // 22: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
+	105, // 23: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
+	106, // 24: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	41,  // 25: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
+	42,  // 26: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
+	39,  // 27: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
+	40,  // 28: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
+	40,  // 29: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
+	2,   // 30: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
+	46,  // 31: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	45,  // 32: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
+	104, // 33: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	3,   // 34: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
+	104, // 35: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	49,  // 36: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
+	41,  // 37: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
+	51,  // 38: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
+	52,  // 39: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
+	107, // 40: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	106, // 41: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	50,  // 42: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
+	4,   // 43: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
+	5,   // 44: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
+	6,   // 45: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
+	106, // 46: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	55,  // 47: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
+	41,  // 48: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
+	18,  // 49: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
+	18,  // 50: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
+	56,  // 51: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
+	57,  // 52: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
+	24,  // 53: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
+	59,  // 54: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	32,  // 55: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
+	12,  // 56: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
+	60,  // 57: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
+	62,  // 58: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
+	32,  // 59: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
+	67,  // 60: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	105, // 61: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	59,  // 62: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	67,  // 63: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	32,  // 64: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	7,   // 65: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
+	32,  // 66: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	70,  // 67: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	32,  // 68: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	105, // 69: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	73,  // 70: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
+	32,  // 71: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
+	8,   // 72: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
+	74,  // 73: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
+	105, // 74: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
+	41,  // 75: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 76: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	41,  // 77: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 78: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	82,  // 79: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	46,  // 80: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	82,  // 81: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	46,  // 82: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	91,  // 83: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	9,   // 84: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 85: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	91,  // 86: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	91,  // 87: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	90,  // 88: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	90,  // 89: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	92,  // 90: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	90,  // 91: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	92,  // 92: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	9,   // 93: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 94: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	90,  // 95: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	90,  // 96: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	92,  // 97: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	11,  // 98: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	14,  // 99: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	16,  // 100: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	20,  // 101: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	28,  // 102: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	30,  // 103: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	33,  // 104: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	37,  // 105: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	43,  // 106: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	47,  // 107: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	53,  // 108: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	58,  // 109: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	63,  // 110: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	65,  // 111: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	68,  // 112: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	71,  // 113: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
+	75,  // 114: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	77,  // 115: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	79,  // 116: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	81,  // 117: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	84,  // 118: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	86,  // 119: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	88,  // 120: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	93,  // 121: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	95,  // 122: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	97,  // 123: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	99,  // 124: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	13,  // 125: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	15,  // 126: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	17,  // 127: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	21,  // 128: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	29,  // 129: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	31,  // 130: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	35,  // 131: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	38,  // 132: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	44,  // 133: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	48,  // 134: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	54,  // 135: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	61,  // 136: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	64,  // 137: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	66,  // 138: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	69,  // 139: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	72,  // 140: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
+	76,  // 141: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	78,  // 142: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	80,  // 143: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	83,  // 144: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	85,  // 145: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	87,  // 146: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	89,  // 147: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	94,  // 148: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	96,  // 149: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	98,  // 150: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	100, // 151: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	125, // [125:152] is the sub-list for method output_type
+	98,  // [98:125] is the sub-list for method input_type
+	98,  // [98:98] is the sub-list for extension type_name
+	98,  // [98:98] is the sub-list for extension extendee
+	0,   // [0:98] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }
@@ -7012,16 +7387,18 @@ func file_taffrail_v1_admin_service_proto_init() {
 	file_taffrail_v1_admin_service_proto_msgTypes[56].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[57].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[59].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[60].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[61].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[71].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[62].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[63].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[64].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[65].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[75].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_admin_service_proto_rawDesc), len(file_taffrail_v1_admin_service_proto_rawDesc)),
-			NumEnums:      10,
-			NumMessages:   88,
+			NumEnums:      11,
+			NumMessages:   92,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

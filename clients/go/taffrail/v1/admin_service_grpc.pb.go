@@ -34,6 +34,7 @@ const (
 	AdminService_PlanReassignment_FullMethodName             = "/taffrail.v1.AdminService/PlanReassignment"
 	AdminService_ListReassignments_FullMethodName            = "/taffrail.v1.AdminService/ListReassignments"
 	AdminService_ElectLeaders_FullMethodName                 = "/taffrail.v1.AdminService/ElectLeaders"
+	AdminService_AcceptLoss_FullMethodName                   = "/taffrail.v1.AdminService/AcceptLoss"
 	AdminService_DecommissionBroker_FullMethodName           = "/taffrail.v1.AdminService/DecommissionBroker"
 	AdminService_UnregisterBroker_FullMethodName             = "/taffrail.v1.AdminService/UnregisterBroker"
 	AdminService_ReplaceDisk_FullMethodName                  = "/taffrail.v1.AdminService/ReplaceDisk"
@@ -66,6 +67,7 @@ type AdminServiceClient interface {
 	PlanReassignment(ctx context.Context, in *PlanReassignmentRequest, opts ...grpc.CallOption) (*PlanReassignmentResponse, error)
 	ListReassignments(ctx context.Context, in *ListReassignmentsRequest, opts ...grpc.CallOption) (*ListReassignmentsResponse, error)
 	ElectLeaders(ctx context.Context, in *ElectLeadersRequest, opts ...grpc.CallOption) (*ElectLeadersResponse, error)
+	AcceptLoss(ctx context.Context, in *AcceptLossRequest, opts ...grpc.CallOption) (*AcceptLossResponse, error)
 	DecommissionBroker(ctx context.Context, in *DecommissionBrokerRequest, opts ...grpc.CallOption) (*DecommissionBrokerResponse, error)
 	UnregisterBroker(ctx context.Context, in *UnregisterBrokerRequest, opts ...grpc.CallOption) (*UnregisterBrokerResponse, error)
 	ReplaceDisk(ctx context.Context, in *ReplaceDiskRequest, opts ...grpc.CallOption) (*ReplaceDiskResponse, error)
@@ -246,6 +248,16 @@ func (c *adminServiceClient) ElectLeaders(ctx context.Context, in *ElectLeadersR
 	return out, nil
 }
 
+func (c *adminServiceClient) AcceptLoss(ctx context.Context, in *AcceptLossRequest, opts ...grpc.CallOption) (*AcceptLossResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AcceptLossResponse)
+	err := c.cc.Invoke(ctx, AdminService_AcceptLoss_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *adminServiceClient) DecommissionBroker(ctx context.Context, in *DecommissionBrokerRequest, opts ...grpc.CallOption) (*DecommissionBrokerResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DecommissionBrokerResponse)
@@ -375,6 +387,7 @@ type AdminServiceServer interface {
 	PlanReassignment(context.Context, *PlanReassignmentRequest) (*PlanReassignmentResponse, error)
 	ListReassignments(context.Context, *ListReassignmentsRequest) (*ListReassignmentsResponse, error)
 	ElectLeaders(context.Context, *ElectLeadersRequest) (*ElectLeadersResponse, error)
+	AcceptLoss(context.Context, *AcceptLossRequest) (*AcceptLossResponse, error)
 	DecommissionBroker(context.Context, *DecommissionBrokerRequest) (*DecommissionBrokerResponse, error)
 	UnregisterBroker(context.Context, *UnregisterBrokerRequest) (*UnregisterBrokerResponse, error)
 	ReplaceDisk(context.Context, *ReplaceDiskRequest) (*ReplaceDiskResponse, error)
@@ -440,6 +453,9 @@ func (UnimplementedAdminServiceServer) ListReassignments(context.Context, *ListR
 }
 func (UnimplementedAdminServiceServer) ElectLeaders(context.Context, *ElectLeadersRequest) (*ElectLeadersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ElectLeaders not implemented")
+}
+func (UnimplementedAdminServiceServer) AcceptLoss(context.Context, *AcceptLossRequest) (*AcceptLossResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AcceptLoss not implemented")
 }
 func (UnimplementedAdminServiceServer) DecommissionBroker(context.Context, *DecommissionBrokerRequest) (*DecommissionBrokerResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DecommissionBroker not implemented")
@@ -758,6 +774,24 @@ func _AdminService_ElectLeaders_Handler(srv interface{}, ctx context.Context, de
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_AcceptLoss_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AcceptLossRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).AcceptLoss(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_AcceptLoss_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).AcceptLoss(ctx, req.(*AcceptLossRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _AdminService_DecommissionBroker_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DecommissionBrokerRequest)
 	if err := dec(in); err != nil {
@@ -1018,6 +1052,10 @@ var AdminService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ElectLeaders",
 			Handler:    _AdminService_ElectLeaders_Handler,
+		},
+		{
+			MethodName: "AcceptLoss",
+			Handler:    _AdminService_AcceptLoss_Handler,
 		},
 		{
 			MethodName: "DecommissionBroker",

@@ -2338,6 +2338,7 @@ type OffsetQuery struct {
 	//	*OffsetQuery_Offset
 	//	*OffsetQuery_EndOfEpoch
 	//	*OffsetQuery_HighestTimestamp
+	//	*OffsetQuery_RecordsBefore
 	At            isOffsetQuery_At `protobuf_oneof:"at"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2453,6 +2454,15 @@ func (x *OffsetQuery) GetHighestTimestamp() bool {
 	return false
 }
 
+func (x *OffsetQuery) GetRecordsBefore() *RecordsBefore {
+	if x != nil {
+		if x, ok := x.At.(*OffsetQuery_RecordsBefore); ok {
+			return x.RecordsBefore
+		}
+	}
+	return nil
+}
+
 type isOffsetQuery_At interface {
 	isOffsetQuery_At()
 }
@@ -2477,6 +2487,10 @@ type OffsetQuery_HighestTimestamp struct {
 	HighestTimestamp bool `protobuf:"varint,9,opt,name=highest_timestamp,json=highestTimestamp,proto3,oneof"`
 }
 
+type OffsetQuery_RecordsBefore struct {
+	RecordsBefore *RecordsBefore `protobuf:"bytes,10,opt,name=records_before,json=recordsBefore,proto3,oneof"`
+}
+
 func (*OffsetQuery_Anchor) isOffsetQuery_At() {}
 
 func (*OffsetQuery_TimestampMs) isOffsetQuery_At() {}
@@ -2487,6 +2501,60 @@ func (*OffsetQuery_EndOfEpoch) isOffsetQuery_At() {}
 
 func (*OffsetQuery_HighestTimestamp) isOffsetQuery_At() {}
 
+func (*OffsetQuery_RecordsBefore) isOffsetQuery_At() {}
+
+type RecordsBefore struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Offset        int64                  `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
+	Count         int64                  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecordsBefore) Reset() {
+	*x = RecordsBefore{}
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecordsBefore) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecordsBefore) ProtoMessage() {}
+
+func (x *RecordsBefore) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecordsBefore.ProtoReflect.Descriptor instead.
+func (*RecordsBefore) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *RecordsBefore) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *RecordsBefore) GetCount() int64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 type ListOffsetsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Results       []*OffsetResult        `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
@@ -2496,7 +2564,7 @@ type ListOffsetsResponse struct {
 
 func (x *ListOffsetsResponse) Reset() {
 	*x = ListOffsetsResponse{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2508,7 +2576,7 @@ func (x *ListOffsetsResponse) String() string {
 func (*ListOffsetsResponse) ProtoMessage() {}
 
 func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2521,7 +2589,7 @@ func (x *ListOffsetsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListOffsetsResponse.ProtoReflect.Descriptor instead.
 func (*ListOffsetsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{23}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ListOffsetsResponse) GetResults() []*OffsetResult {
@@ -2545,7 +2613,7 @@ type OffsetResult struct {
 
 func (x *OffsetResult) Reset() {
 	*x = OffsetResult{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[24]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2557,7 +2625,7 @@ func (x *OffsetResult) String() string {
 func (*OffsetResult) ProtoMessage() {}
 
 func (x *OffsetResult) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[24]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2570,7 +2638,7 @@ func (x *OffsetResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OffsetResult.ProtoReflect.Descriptor instead.
 func (*OffsetResult) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{24}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *OffsetResult) GetTopic() string {
@@ -2626,7 +2694,7 @@ type InitProducerRequest struct {
 
 func (x *InitProducerRequest) Reset() {
 	*x = InitProducerRequest{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[25]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2638,7 +2706,7 @@ func (x *InitProducerRequest) String() string {
 func (*InitProducerRequest) ProtoMessage() {}
 
 func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[25]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2651,7 +2719,7 @@ func (x *InitProducerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerRequest.ProtoReflect.Descriptor instead.
 func (*InitProducerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{25}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *InitProducerRequest) GetProducerId() int64 {
@@ -2686,7 +2754,7 @@ type InitProducerResponse struct {
 
 func (x *InitProducerResponse) Reset() {
 	*x = InitProducerResponse{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[26]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2698,7 +2766,7 @@ func (x *InitProducerResponse) String() string {
 func (*InitProducerResponse) ProtoMessage() {}
 
 func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[26]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2711,7 +2779,7 @@ func (x *InitProducerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InitProducerResponse.ProtoReflect.Descriptor instead.
 func (*InitProducerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{26}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *InitProducerResponse) GetProducerId() int64 {
@@ -2744,7 +2812,7 @@ type WatchTopicsRequest struct {
 
 func (x *WatchTopicsRequest) Reset() {
 	*x = WatchTopicsRequest{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[27]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +2824,7 @@ func (x *WatchTopicsRequest) String() string {
 func (*WatchTopicsRequest) ProtoMessage() {}
 
 func (x *WatchTopicsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[27]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +2837,7 @@ func (x *WatchTopicsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTopicsRequest.ProtoReflect.Descriptor instead.
 func (*WatchTopicsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{27}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *WatchTopicsRequest) GetTopics() []string {
@@ -2794,7 +2862,7 @@ type WatchTopicsResponse struct {
 
 func (x *WatchTopicsResponse) Reset() {
 	*x = WatchTopicsResponse{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[28]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +2874,7 @@ func (x *WatchTopicsResponse) String() string {
 func (*WatchTopicsResponse) ProtoMessage() {}
 
 func (x *WatchTopicsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[28]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +2887,7 @@ func (x *WatchTopicsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchTopicsResponse.ProtoReflect.Descriptor instead.
 func (*WatchTopicsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{28}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *WatchTopicsResponse) GetClusterId() string {
@@ -2881,7 +2949,7 @@ type MetadataVersion struct {
 
 func (x *MetadataVersion) Reset() {
 	*x = MetadataVersion{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[29]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2893,7 +2961,7 @@ func (x *MetadataVersion) String() string {
 func (*MetadataVersion) ProtoMessage() {}
 
 func (x *MetadataVersion) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[29]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2906,7 +2974,7 @@ func (x *MetadataVersion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetadataVersion.ProtoReflect.Descriptor instead.
 func (*MetadataVersion) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{29}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *MetadataVersion) GetTerm() int64 {
@@ -2935,7 +3003,7 @@ type TopicLeaders struct {
 
 func (x *TopicLeaders) Reset() {
 	*x = TopicLeaders{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[30]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2947,7 +3015,7 @@ func (x *TopicLeaders) String() string {
 func (*TopicLeaders) ProtoMessage() {}
 
 func (x *TopicLeaders) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[30]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2960,7 +3028,7 @@ func (x *TopicLeaders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TopicLeaders.ProtoReflect.Descriptor instead.
 func (*TopicLeaders) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{30}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *TopicLeaders) GetTopic() string {
@@ -3002,7 +3070,7 @@ type PartitionLeader struct {
 
 func (x *PartitionLeader) Reset() {
 	*x = PartitionLeader{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[31]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3014,7 +3082,7 @@ func (x *PartitionLeader) String() string {
 func (*PartitionLeader) ProtoMessage() {}
 
 func (x *PartitionLeader) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[31]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3027,7 +3095,7 @@ func (x *PartitionLeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionLeader.ProtoReflect.Descriptor instead.
 func (*PartitionLeader) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{31}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *PartitionLeader) GetPartition() int32 {
@@ -3062,7 +3130,7 @@ type BrokerAddress struct {
 
 func (x *BrokerAddress) Reset() {
 	*x = BrokerAddress{}
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[32]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3074,7 +3142,7 @@ func (x *BrokerAddress) String() string {
 func (*BrokerAddress) ProtoMessage() {}
 
 func (x *BrokerAddress) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_log_service_proto_msgTypes[32]
+	mi := &file_taffrail_v1_log_service_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3087,7 +3155,7 @@ func (x *BrokerAddress) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BrokerAddress.ProtoReflect.Descriptor instead.
 func (*BrokerAddress) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{32}
+	return file_taffrail_v1_log_service_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *BrokerAddress) GetBrokerId() int32 {
@@ -3327,7 +3395,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x12ListOffsetsRequest\x122\n" +
 	"\aqueries\x18\x01 \x03(\v2\x18.taffrail.v1.OffsetQueryR\aqueries\x124\n" +
 	"\tisolation\x18\x02 \x01(\x0e2\x16.taffrail.v1.IsolationR\tisolation\x12.\n" +
-	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\xdc\x02\n" +
+	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\xa1\x03\n" +
 	"\vOffsetQuery\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x19\n" +
@@ -3338,9 +3406,14 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x06offset\x18\a \x01(\x03H\x00R\x06offset\x12\"\n" +
 	"\fend_of_epoch\x18\b \x01(\x05H\x00R\n" +
 	"endOfEpoch\x12-\n" +
-	"\x11highest_timestamp\x18\t \x01(\bH\x00R\x10highestTimestampB\x04\n" +
+	"\x11highest_timestamp\x18\t \x01(\bH\x00R\x10highestTimestamp\x12C\n" +
+	"\x0erecords_before\x18\n" +
+	" \x01(\v2\x1a.taffrail.v1.RecordsBeforeH\x00R\rrecordsBeforeB\x04\n" +
 	"\x02atB\x0f\n" +
-	"\r_leader_epoch\"J\n" +
+	"\r_leader_epoch\"=\n" +
+	"\rRecordsBefore\x12\x16\n" +
+	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x03R\x05count\"J\n" +
 	"\x13ListOffsetsResponse\x123\n" +
 	"\aresults\x18\x01 \x03(\v2\x19.taffrail.v1.OffsetResultR\aresults\"\xf3\x01\n" +
 	"\fOffsetResult\x12\x14\n" +
@@ -3441,7 +3514,7 @@ func file_taffrail_v1_log_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_log_service_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_taffrail_v1_log_service_proto_msgTypes = make([]protoimpl.MessageInfo, 33)
+var file_taffrail_v1_log_service_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_taffrail_v1_log_service_proto_goTypes = []any{
 	(Acks)(0),                    // 0: taffrail.v1.Acks
 	(Routing)(0),                 // 1: taffrail.v1.Routing
@@ -3472,38 +3545,39 @@ var file_taffrail_v1_log_service_proto_goTypes = []any{
 	(*ReadResponse)(nil),         // 26: taffrail.v1.ReadResponse
 	(*ListOffsetsRequest)(nil),   // 27: taffrail.v1.ListOffsetsRequest
 	(*OffsetQuery)(nil),          // 28: taffrail.v1.OffsetQuery
-	(*ListOffsetsResponse)(nil),  // 29: taffrail.v1.ListOffsetsResponse
-	(*OffsetResult)(nil),         // 30: taffrail.v1.OffsetResult
-	(*InitProducerRequest)(nil),  // 31: taffrail.v1.InitProducerRequest
-	(*InitProducerResponse)(nil), // 32: taffrail.v1.InitProducerResponse
-	(*WatchTopicsRequest)(nil),   // 33: taffrail.v1.WatchTopicsRequest
-	(*WatchTopicsResponse)(nil),  // 34: taffrail.v1.WatchTopicsResponse
-	(*MetadataVersion)(nil),      // 35: taffrail.v1.MetadataVersion
-	(*TopicLeaders)(nil),         // 36: taffrail.v1.TopicLeaders
-	(*PartitionLeader)(nil),      // 37: taffrail.v1.PartitionLeader
-	(*BrokerAddress)(nil),        // 38: taffrail.v1.BrokerAddress
-	(*Header)(nil),               // 39: taffrail.v1.Header
-	(*RecordBatch)(nil),          // 40: taffrail.v1.RecordBatch
-	(*status.Status)(nil),        // 41: google.rpc.Status
-	(Compression)(0),             // 42: taffrail.v1.Compression
+	(*RecordsBefore)(nil),        // 29: taffrail.v1.RecordsBefore
+	(*ListOffsetsResponse)(nil),  // 30: taffrail.v1.ListOffsetsResponse
+	(*OffsetResult)(nil),         // 31: taffrail.v1.OffsetResult
+	(*InitProducerRequest)(nil),  // 32: taffrail.v1.InitProducerRequest
+	(*InitProducerResponse)(nil), // 33: taffrail.v1.InitProducerResponse
+	(*WatchTopicsRequest)(nil),   // 34: taffrail.v1.WatchTopicsRequest
+	(*WatchTopicsResponse)(nil),  // 35: taffrail.v1.WatchTopicsResponse
+	(*MetadataVersion)(nil),      // 36: taffrail.v1.MetadataVersion
+	(*TopicLeaders)(nil),         // 37: taffrail.v1.TopicLeaders
+	(*PartitionLeader)(nil),      // 38: taffrail.v1.PartitionLeader
+	(*BrokerAddress)(nil),        // 39: taffrail.v1.BrokerAddress
+	(*Header)(nil),               // 40: taffrail.v1.Header
+	(*RecordBatch)(nil),          // 41: taffrail.v1.RecordBatch
+	(*status.Status)(nil),        // 42: google.rpc.Status
+	(Compression)(0),             // 43: taffrail.v1.Compression
 }
 var file_taffrail_v1_log_service_proto_depIdxs = []int32{
-	39, // 0: taffrail.v1.NewRecord.headers:type_name -> taffrail.v1.Header
+	40, // 0: taffrail.v1.NewRecord.headers:type_name -> taffrail.v1.Header
 	9,  // 1: taffrail.v1.ProduceRequest.open:type_name -> taffrail.v1.ProduceOpen
 	6,  // 2: taffrail.v1.ProduceRequest.records:type_name -> taffrail.v1.NewRecord
-	40, // 3: taffrail.v1.ProduceRequest.batches:type_name -> taffrail.v1.RecordBatch
+	41, // 3: taffrail.v1.ProduceRequest.batches:type_name -> taffrail.v1.RecordBatch
 	8,  // 4: taffrail.v1.ProduceRequest.parts:type_name -> taffrail.v1.ProduceRequest
 	0,  // 5: taffrail.v1.ProduceOpen.acks:type_name -> taffrail.v1.Acks
 	1,  // 6: taffrail.v1.ProduceOpen.routing:type_name -> taffrail.v1.Routing
 	11, // 7: taffrail.v1.ProduceResponse.acks:type_name -> taffrail.v1.ProduceAck
 	23, // 8: taffrail.v1.ProduceResponse.opened:type_name -> taffrail.v1.Opened
-	41, // 9: taffrail.v1.ProduceResponse.closed:type_name -> google.rpc.Status
+	42, // 9: taffrail.v1.ProduceResponse.closed:type_name -> google.rpc.Status
 	0,  // 10: taffrail.v1.AppendRequest.acks:type_name -> taffrail.v1.Acks
 	6,  // 11: taffrail.v1.AppendRequest.records:type_name -> taffrail.v1.NewRecord
 	15, // 12: taffrail.v1.AppendResponse.places:type_name -> taffrail.v1.RecordPlace
 	14, // 13: taffrail.v1.AppendResponse.partitions:type_name -> taffrail.v1.PartitionResult
-	41, // 14: taffrail.v1.PartitionResult.error:type_name -> google.rpc.Status
-	41, // 15: taffrail.v1.RecordPlace.error:type_name -> google.rpc.Status
+	42, // 14: taffrail.v1.PartitionResult.error:type_name -> google.rpc.Status
+	42, // 15: taffrail.v1.RecordPlace.error:type_name -> google.rpc.Status
 	17, // 16: taffrail.v1.FetchRequest.open:type_name -> taffrail.v1.FetchOpen
 	19, // 17: taffrail.v1.FetchRequest.demand:type_name -> taffrail.v1.Demand
 	20, // 18: taffrail.v1.FetchRequest.close:type_name -> taffrail.v1.FetchClose
@@ -3511,20 +3585,20 @@ var file_taffrail_v1_log_service_proto_depIdxs = []int32{
 	18, // 20: taffrail.v1.FetchOpen.start:type_name -> taffrail.v1.StartPosition
 	2,  // 21: taffrail.v1.FetchOpen.isolation:type_name -> taffrail.v1.Isolation
 	3,  // 22: taffrail.v1.FetchOpen.delivery:type_name -> taffrail.v1.Delivery
-	42, // 23: taffrail.v1.FetchOpen.accept_compression:type_name -> taffrail.v1.Compression
+	43, // 23: taffrail.v1.FetchOpen.accept_compression:type_name -> taffrail.v1.Compression
 	19, // 24: taffrail.v1.FetchOpen.demand:type_name -> taffrail.v1.Demand
 	1,  // 25: taffrail.v1.FetchOpen.routing:type_name -> taffrail.v1.Routing
 	7,  // 26: taffrail.v1.StartPosition.position:type_name -> taffrail.v1.Position
 	4,  // 27: taffrail.v1.StartPosition.anchor:type_name -> taffrail.v1.Anchor
 	7,  // 28: taffrail.v1.FetchResponse.next:type_name -> taffrail.v1.Position
 	23, // 29: taffrail.v1.FetchResponse.opened:type_name -> taffrail.v1.Opened
-	41, // 30: taffrail.v1.FetchResponse.closed:type_name -> google.rpc.Status
+	42, // 30: taffrail.v1.FetchResponse.closed:type_name -> google.rpc.Status
 	24, // 31: taffrail.v1.FetchResponse.records:type_name -> taffrail.v1.ConsumedRecord
-	40, // 32: taffrail.v1.FetchResponse.batches:type_name -> taffrail.v1.RecordBatch
+	41, // 32: taffrail.v1.FetchResponse.batches:type_name -> taffrail.v1.RecordBatch
 	21, // 33: taffrail.v1.FetchResponse.parts:type_name -> taffrail.v1.FetchResponse
 	22, // 34: taffrail.v1.FetchResponse.ends:type_name -> taffrail.v1.PartitionEnds
 	7,  // 35: taffrail.v1.Opened.next:type_name -> taffrail.v1.Position
-	39, // 36: taffrail.v1.ConsumedRecord.headers:type_name -> taffrail.v1.Header
+	40, // 36: taffrail.v1.ConsumedRecord.headers:type_name -> taffrail.v1.Header
 	18, // 37: taffrail.v1.ReadRequest.start:type_name -> taffrail.v1.StartPosition
 	2,  // 38: taffrail.v1.ReadRequest.isolation:type_name -> taffrail.v1.Isolation
 	1,  // 39: taffrail.v1.ReadRequest.routing:type_name -> taffrail.v1.Routing
@@ -3534,33 +3608,34 @@ var file_taffrail_v1_log_service_proto_depIdxs = []int32{
 	2,  // 43: taffrail.v1.ListOffsetsRequest.isolation:type_name -> taffrail.v1.Isolation
 	1,  // 44: taffrail.v1.ListOffsetsRequest.routing:type_name -> taffrail.v1.Routing
 	4,  // 45: taffrail.v1.OffsetQuery.anchor:type_name -> taffrail.v1.Anchor
-	30, // 46: taffrail.v1.ListOffsetsResponse.results:type_name -> taffrail.v1.OffsetResult
-	7,  // 47: taffrail.v1.OffsetResult.position:type_name -> taffrail.v1.Position
-	41, // 48: taffrail.v1.OffsetResult.error:type_name -> google.rpc.Status
-	35, // 49: taffrail.v1.WatchTopicsResponse.version:type_name -> taffrail.v1.MetadataVersion
-	36, // 50: taffrail.v1.WatchTopicsResponse.topics:type_name -> taffrail.v1.TopicLeaders
-	38, // 51: taffrail.v1.WatchTopicsResponse.brokers:type_name -> taffrail.v1.BrokerAddress
-	5,  // 52: taffrail.v1.TopicLeaders.partitioner:type_name -> taffrail.v1.Partitioner
-	37, // 53: taffrail.v1.TopicLeaders.partitions:type_name -> taffrail.v1.PartitionLeader
-	8,  // 54: taffrail.v1.LogService.Produce:input_type -> taffrail.v1.ProduceRequest
-	12, // 55: taffrail.v1.LogService.Append:input_type -> taffrail.v1.AppendRequest
-	16, // 56: taffrail.v1.LogService.Fetch:input_type -> taffrail.v1.FetchRequest
-	25, // 57: taffrail.v1.LogService.Read:input_type -> taffrail.v1.ReadRequest
-	27, // 58: taffrail.v1.LogService.ListOffsets:input_type -> taffrail.v1.ListOffsetsRequest
-	31, // 59: taffrail.v1.LogService.InitProducer:input_type -> taffrail.v1.InitProducerRequest
-	33, // 60: taffrail.v1.LogService.WatchTopics:input_type -> taffrail.v1.WatchTopicsRequest
-	10, // 61: taffrail.v1.LogService.Produce:output_type -> taffrail.v1.ProduceResponse
-	13, // 62: taffrail.v1.LogService.Append:output_type -> taffrail.v1.AppendResponse
-	21, // 63: taffrail.v1.LogService.Fetch:output_type -> taffrail.v1.FetchResponse
-	26, // 64: taffrail.v1.LogService.Read:output_type -> taffrail.v1.ReadResponse
-	29, // 65: taffrail.v1.LogService.ListOffsets:output_type -> taffrail.v1.ListOffsetsResponse
-	32, // 66: taffrail.v1.LogService.InitProducer:output_type -> taffrail.v1.InitProducerResponse
-	34, // 67: taffrail.v1.LogService.WatchTopics:output_type -> taffrail.v1.WatchTopicsResponse
-	61, // [61:68] is the sub-list for method output_type
-	54, // [54:61] is the sub-list for method input_type
-	54, // [54:54] is the sub-list for extension type_name
-	54, // [54:54] is the sub-list for extension extendee
-	0,  // [0:54] is the sub-list for field type_name
+	29, // 46: taffrail.v1.OffsetQuery.records_before:type_name -> taffrail.v1.RecordsBefore
+	31, // 47: taffrail.v1.ListOffsetsResponse.results:type_name -> taffrail.v1.OffsetResult
+	7,  // 48: taffrail.v1.OffsetResult.position:type_name -> taffrail.v1.Position
+	42, // 49: taffrail.v1.OffsetResult.error:type_name -> google.rpc.Status
+	36, // 50: taffrail.v1.WatchTopicsResponse.version:type_name -> taffrail.v1.MetadataVersion
+	37, // 51: taffrail.v1.WatchTopicsResponse.topics:type_name -> taffrail.v1.TopicLeaders
+	39, // 52: taffrail.v1.WatchTopicsResponse.brokers:type_name -> taffrail.v1.BrokerAddress
+	5,  // 53: taffrail.v1.TopicLeaders.partitioner:type_name -> taffrail.v1.Partitioner
+	38, // 54: taffrail.v1.TopicLeaders.partitions:type_name -> taffrail.v1.PartitionLeader
+	8,  // 55: taffrail.v1.LogService.Produce:input_type -> taffrail.v1.ProduceRequest
+	12, // 56: taffrail.v1.LogService.Append:input_type -> taffrail.v1.AppendRequest
+	16, // 57: taffrail.v1.LogService.Fetch:input_type -> taffrail.v1.FetchRequest
+	25, // 58: taffrail.v1.LogService.Read:input_type -> taffrail.v1.ReadRequest
+	27, // 59: taffrail.v1.LogService.ListOffsets:input_type -> taffrail.v1.ListOffsetsRequest
+	32, // 60: taffrail.v1.LogService.InitProducer:input_type -> taffrail.v1.InitProducerRequest
+	34, // 61: taffrail.v1.LogService.WatchTopics:input_type -> taffrail.v1.WatchTopicsRequest
+	10, // 62: taffrail.v1.LogService.Produce:output_type -> taffrail.v1.ProduceResponse
+	13, // 63: taffrail.v1.LogService.Append:output_type -> taffrail.v1.AppendResponse
+	21, // 64: taffrail.v1.LogService.Fetch:output_type -> taffrail.v1.FetchResponse
+	26, // 65: taffrail.v1.LogService.Read:output_type -> taffrail.v1.ReadResponse
+	30, // 66: taffrail.v1.LogService.ListOffsets:output_type -> taffrail.v1.ListOffsetsResponse
+	33, // 67: taffrail.v1.LogService.InitProducer:output_type -> taffrail.v1.InitProducerResponse
+	35, // 68: taffrail.v1.LogService.WatchTopics:output_type -> taffrail.v1.WatchTopicsResponse
+	62, // [62:69] is the sub-list for method output_type
+	55, // [55:62] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_log_service_proto_init() }
@@ -3598,17 +3673,18 @@ func file_taffrail_v1_log_service_proto_init() {
 		(*OffsetQuery_Offset)(nil),
 		(*OffsetQuery_EndOfEpoch)(nil),
 		(*OffsetQuery_HighestTimestamp)(nil),
+		(*OffsetQuery_RecordsBefore)(nil),
 	}
-	file_taffrail_v1_log_service_proto_msgTypes[24].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[25].OneofWrappers = []any{}
-	file_taffrail_v1_log_service_proto_msgTypes[31].OneofWrappers = []any{}
+	file_taffrail_v1_log_service_proto_msgTypes[26].OneofWrappers = []any{}
+	file_taffrail_v1_log_service_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_log_service_proto_rawDesc), len(file_taffrail_v1_log_service_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   33,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -72,6 +72,16 @@ class ElectionType(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     ELECTION_TYPE_CLEAN: _ClassVar[ElectionType]
     ELECTION_TYPE_UNCLEAN: _ClassVar[ElectionType]
 
+class LossCause(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    LOSS_CAUSE_UNSPECIFIED: _ClassVar[LossCause]
+    LOSS_CAUSE_TORN_TAIL: _ClassVar[LossCause]
+    LOSS_CAUSE_FAILED_DISK: _ClassVar[LossCause]
+    LOSS_CAUSE_UNCLEAN_ELECTION: _ClassVar[LossCause]
+    LOSS_CAUSE_SHORT_LOG: _ClassVar[LossCause]
+    LOSS_CAUSE_DAMAGED_LOG: _ClassVar[LossCause]
+    LOSS_CAUSE_NO_COMPLETE_REPLICA: _ClassVar[LossCause]
+
 class AclOperation(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
     ACL_OPERATION_UNSPECIFIED: _ClassVar[AclOperation]
@@ -123,6 +133,13 @@ CLUSTER_EVENT_KIND_CONTROLLER: ClusterEventKind
 ELECTION_TYPE_UNSPECIFIED: ElectionType
 ELECTION_TYPE_CLEAN: ElectionType
 ELECTION_TYPE_UNCLEAN: ElectionType
+LOSS_CAUSE_UNSPECIFIED: LossCause
+LOSS_CAUSE_TORN_TAIL: LossCause
+LOSS_CAUSE_FAILED_DISK: LossCause
+LOSS_CAUSE_UNCLEAN_ELECTION: LossCause
+LOSS_CAUSE_SHORT_LOG: LossCause
+LOSS_CAUSE_DAMAGED_LOG: LossCause
+LOSS_CAUSE_NO_COMPLETE_REPLICA: LossCause
 ACL_OPERATION_UNSPECIFIED: AclOperation
 ACL_OPERATION_READ: AclOperation
 ACL_OPERATION_WRITE: AclOperation
@@ -487,12 +504,14 @@ class DescribeClusterResponse(_message.Message):
     def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ..., active_controller_id: _Optional[int] = ..., controller_ids: _Optional[_Iterable[int]] = ..., feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerSummary, _Mapping]]] = ..., health: _Optional[_Union[ClusterHealth, _Mapping]] = ..., verdict: _Optional[_Union[HealthVerdict, _Mapping]] = ...) -> None: ...
 
 class HealthVerdict(_message.Message):
-    __slots__ = ("healthy", "problems")
+    __slots__ = ("healthy", "problems", "notices")
     HEALTHY_FIELD_NUMBER: _ClassVar[int]
     PROBLEMS_FIELD_NUMBER: _ClassVar[int]
+    NOTICES_FIELD_NUMBER: _ClassVar[int]
     healthy: bool
     problems: _containers.RepeatedCompositeFieldContainer[HealthProblem]
-    def __init__(self, healthy: bool = ..., problems: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ...) -> None: ...
+    notices: _containers.RepeatedCompositeFieldContainer[HealthProblem]
+    def __init__(self, healthy: bool = ..., problems: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ..., notices: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ...) -> None: ...
 
 class HealthProblem(_message.Message):
     __slots__ = ("summary", "advice")
@@ -867,6 +886,50 @@ class ElectLeadersResult(_message.Message):
     changed: bool
     error: _status_pb2.Status
     def __init__(self, partition: _Optional[_Union[PartitionRef, _Mapping]] = ..., leader_id: _Optional[int] = ..., leader_epoch: _Optional[int] = ..., changed: bool = ..., error: _Optional[_Union[_status_pb2.Status, _Mapping]] = ...) -> None: ...
+
+class AcceptLossRequest(_message.Message):
+    __slots__ = ("topic", "partitions", "all_topics", "validate_only")
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    ALL_TOPICS_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    topic: str
+    partitions: _containers.RepeatedScalarFieldContainer[int]
+    all_topics: bool
+    validate_only: bool
+    def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ..., all_topics: bool = ..., validate_only: bool = ...) -> None: ...
+
+class AcceptLossResponse(_message.Message):
+    __slots__ = ("results", "remaining_count")
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    REMAINING_COUNT_FIELD_NUMBER: _ClassVar[int]
+    results: _containers.RepeatedCompositeFieldContainer[AcceptLossResult]
+    remaining_count: int
+    def __init__(self, results: _Optional[_Iterable[_Union[AcceptLossResult, _Mapping]]] = ..., remaining_count: _Optional[int] = ...) -> None: ...
+
+class AcceptLossResult(_message.Message):
+    __slots__ = ("partition", "cause", "leader_id", "ranges", "error")
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
+    LEADER_ID_FIELD_NUMBER: _ClassVar[int]
+    RANGES_FIELD_NUMBER: _ClassVar[int]
+    ERROR_FIELD_NUMBER: _ClassVar[int]
+    partition: PartitionRef
+    cause: LossCause
+    leader_id: int
+    ranges: _containers.RepeatedCompositeFieldContainer[LostRange]
+    error: _status_pb2.Status
+    def __init__(self, partition: _Optional[_Union[PartitionRef, _Mapping]] = ..., cause: _Optional[_Union[LossCause, str]] = ..., leader_id: _Optional[int] = ..., ranges: _Optional[_Iterable[_Union[LostRange, _Mapping]]] = ..., error: _Optional[_Union[_status_pb2.Status, _Mapping]] = ...) -> None: ...
+
+class LostRange(_message.Message):
+    __slots__ = ("from_offset", "end_offset", "kept_path")
+    FROM_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    END_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    KEPT_PATH_FIELD_NUMBER: _ClassVar[int]
+    from_offset: int
+    end_offset: int
+    kept_path: str
+    def __init__(self, from_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., kept_path: _Optional[str] = ...) -> None: ...
 
 class DecommissionBrokerRequest(_message.Message):
     __slots__ = ("broker_id", "cancel", "throttle_bytes_per_second", "validate_only")

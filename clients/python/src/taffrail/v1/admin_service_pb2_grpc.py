@@ -109,6 +109,11 @@ class AdminServiceStub(object):
                 request_serializer=taffrail_dot_v1_dot_admin__service__pb2.ElectLeadersRequest.SerializeToString,
                 response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.ElectLeadersResponse.FromString,
                 _registered_method=True)
+        self.AcceptLoss = channel.unary_unary(
+                '/taffrail.v1.AdminService/AcceptLoss',
+                request_serializer=taffrail_dot_v1_dot_admin__service__pb2.AcceptLossRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.AcceptLossResponse.FromString,
+                _registered_method=True)
         self.DecommissionBroker = channel.unary_unary(
                 '/taffrail.v1.AdminService/DecommissionBroker',
                 request_serializer=taffrail_dot_v1_dot_admin__service__pb2.DecommissionBrokerRequest.SerializeToString,
@@ -259,6 +264,12 @@ class AdminServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def AcceptLoss(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def DecommissionBroker(self, request, context):
         """Missing associated documentation comment in .proto file."""
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
@@ -402,6 +413,11 @@ def add_AdminServiceServicer_to_server(servicer, server):
                     servicer.ElectLeaders,
                     request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.ElectLeadersRequest.FromString,
                     response_serializer=taffrail_dot_v1_dot_admin__service__pb2.ElectLeadersResponse.SerializeToString,
+            ),
+            'AcceptLoss': grpc.unary_unary_rpc_method_handler(
+                    servicer.AcceptLoss,
+                    request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.AcceptLossRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_admin__service__pb2.AcceptLossResponse.SerializeToString,
             ),
             'DecommissionBroker': grpc.unary_unary_rpc_method_handler(
                     servicer.DecommissionBroker,
@@ -864,6 +880,33 @@ class AdminService(object):
             '/taffrail.v1.AdminService/ElectLeaders',
             taffrail_dot_v1_dot_admin__service__pb2.ElectLeadersRequest.SerializeToString,
             taffrail_dot_v1_dot_admin__service__pb2.ElectLeadersResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def AcceptLoss(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.AdminService/AcceptLoss',
+            taffrail_dot_v1_dot_admin__service__pb2.AcceptLossRequest.SerializeToString,
+            taffrail_dot_v1_dot_admin__service__pb2.AcceptLossResponse.FromString,
             options,
             channel_credentials,
             insecure,

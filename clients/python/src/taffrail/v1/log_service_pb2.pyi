@@ -435,7 +435,7 @@ class ListOffsetsRequest(_message.Message):
     def __init__(self, queries: _Optional[_Iterable[_Union[OffsetQuery, _Mapping]]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., routing: _Optional[_Union[Routing, str]] = ...) -> None: ...
 
 class OffsetQuery(_message.Message):
-    __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset", "end_of_epoch", "highest_timestamp")
+    __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset", "end_of_epoch", "highest_timestamp", "records_before")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
@@ -445,6 +445,7 @@ class OffsetQuery(_message.Message):
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     END_OF_EPOCH_FIELD_NUMBER: _ClassVar[int]
     HIGHEST_TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
+    RECORDS_BEFORE_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     topic_id: str
@@ -454,7 +455,16 @@ class OffsetQuery(_message.Message):
     offset: int
     end_of_epoch: int
     highest_timestamp: bool
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., anchor: _Optional[_Union[Anchor, str]] = ..., timestamp_ms: _Optional[int] = ..., offset: _Optional[int] = ..., end_of_epoch: _Optional[int] = ..., highest_timestamp: bool = ...) -> None: ...
+    records_before: RecordsBefore
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., anchor: _Optional[_Union[Anchor, str]] = ..., timestamp_ms: _Optional[int] = ..., offset: _Optional[int] = ..., end_of_epoch: _Optional[int] = ..., highest_timestamp: bool = ..., records_before: _Optional[_Union[RecordsBefore, _Mapping]] = ...) -> None: ...
+
+class RecordsBefore(_message.Message):
+    __slots__ = ("offset", "count")
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    offset: int
+    count: int
+    def __init__(self, offset: _Optional[int] = ..., count: _Optional[int] = ...) -> None: ...
 
 class ListOffsetsResponse(_message.Message):
     __slots__ = ("results",)
