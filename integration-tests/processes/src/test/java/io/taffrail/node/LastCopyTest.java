@@ -84,7 +84,7 @@ class LastCopyTest {
         run(0, "group reset billing --topic orders --to 2");
         run(0, "group reset billing --topic orders --to 0");
         Path gone = segmentWith("gone", "first").getParent();
-        node.close();
+        node.stop();
         damage("orders", "second");
         damage("__groups", "billing");
         disk.rename(gone, data.resolve("moved-away"));

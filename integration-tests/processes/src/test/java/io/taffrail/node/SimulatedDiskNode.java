@@ -112,6 +112,12 @@ final class SimulatedDiskNode implements AutoCloseable {
         }
     }
 
+    /** Stops the node in order, as SIGTERM does. */
+    void stop() {
+        node.stop();
+        close();
+    }
+
     @Override
     public void close() {
         if (node != null) {
