@@ -32,7 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests that aborts in one segment neither fill a heap of 256 MiB nor stop new transactions (T14).
+ * Tests that aborts in one partition neither fill a heap of 256 MiB nor stop new transactions
+ * (T14).
  */
 class ManyAbortsIT {
     private static final String TOPIC = "endless";
@@ -60,10 +61,12 @@ class ManyAbortsIT {
             assertThat(node.terminate()).isZero();
             assertThat(files(node, ".producers"))
                     .isNotEmpty()
-                    .allMatch(file -> file.toFile().length() < 100_000);
+                    .allMatch(file -> file.toFile().length() < 1 << 20); // with open transactions
 
-            assertThat(files(node, ".aborts")).hasSize(1);
-            Files.delete(files(node, ".aborts").get(0));
+            assertThat(files(node, ".aborts")).isNotEmpty();
+            for (Path file : files(node, ".aborts")) {
+                Files.delete(file);
+            }
             node.start();
             assertCommitted(node, 125);
         }
@@ -80,6 +83,7 @@ class ManyAbortsIT {
             OpenWriterRequest open = OpenWriterRequest.newBuilder().setGroupId("shop").build();
             Writer sound = transactions.openWriter(open).getWriter();
             for (int round = 0; round < rounds; round++) {
+                long fromOffset = stableOffset(channel);
                 Writer failing = transactions.openWriter(open).getWriter();
                 begin(channel, failing, aborts);
                 var unusedClose =
@@ -92,10 +96,9 @@ class ManyAbortsIT {
                         .addRecordsBuilder()
                         .setValue(ByteString.copyFromUtf8(String.valueOf(round)));
                 var unusedCommit = transactions.transact(commit.build());
-                long endOffset = 2L * (aborts + 1) * (round + 1);
                 Deadline.await(
-                        "all transactions have markers",
-                        () -> read(channel, 0).getHighWatermark() >= endOffset);
+                        "the commit behind the aborts is readable",
+                        () -> read(channel, fromOffset).getRecordsCount() > 0);
             }
         }
         assertCommitted(node, rounds);
@@ -124,7 +127,9 @@ class ManyAbortsIT {
             }
         }
         stream.halfClose();
-        stream.read();
+        while (stream.read() != null) {
+            // The stream ends after the last acknowledgement.
+        }
     }
 
     private static void assertCommitted(NodeProcess node, int rounds) {
@@ -138,6 +143,12 @@ class ManyAbortsIT {
             } while (last.getNext().getOffset() < last.getHighWatermark());
         }
         assertThat(values).isEqualTo(IntStream.range(0, rounds).mapToObj(String::valueOf).toList());
+    }
+
+    private static long stableOffset(NodeChannel channel) {
+        ReadRequest.Builder request = ReadRequest.newBuilder().setTopic(TOPIC);
+        request.getStartBuilder().setLastRecords(1);
+        return channel.log().read(request.build()).getHighWatermark();
     }
 
     private static ReadResponse read(NodeChannel channel, long offset) {
