@@ -13,3 +13,6 @@ modules:
 breaking:
   use:
     - FILE
+  except:
+    # Numbers are reserved for later fields, which must come before the batches. None was in use, because FILE lets no field be deleted.
+    - RESERVED_MESSAGE_NO_DELETE

@@ -1659,10 +1659,10 @@ type FetchResponse struct {
 	CostRecords    int64                  `protobuf:"varint,6,opt,name=cost_records,json=costRecords,proto3" json:"cost_records,omitempty"`
 	Opened         *Opened                `protobuf:"bytes,7,opt,name=opened,proto3" json:"opened,omitempty"`
 	Closed         *status.Status         `protobuf:"bytes,8,opt,name=closed,proto3" json:"closed,omitempty"`
+	Ends           *PartitionEnds         `protobuf:"bytes,9,opt,name=ends,proto3" json:"ends,omitempty"`
 	Records        []*ConsumedRecord      `protobuf:"bytes,14,rep,name=records,proto3" json:"records,omitempty"`
 	Batches        []*RecordBatch         `protobuf:"bytes,15,rep,name=batches,proto3" json:"batches,omitempty"`
 	Parts          []*FetchResponse       `protobuf:"bytes,16,rep,name=parts,proto3" json:"parts,omitempty"`
-	Ends           *PartitionEnds         `protobuf:"bytes,17,opt,name=ends,proto3" json:"ends,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1753,6 +1753,13 @@ func (x *FetchResponse) GetClosed() *status.Status {
 	return nil
 }
 
+func (x *FetchResponse) GetEnds() *PartitionEnds {
+	if x != nil {
+		return x.Ends
+	}
+	return nil
+}
+
 func (x *FetchResponse) GetRecords() []*ConsumedRecord {
 	if x != nil {
 		return x.Records
@@ -1770,13 +1777,6 @@ func (x *FetchResponse) GetBatches() []*RecordBatch {
 func (x *FetchResponse) GetParts() []*FetchResponse {
 	if x != nil {
 		return x.Parts
-	}
-	return nil
-}
-
-func (x *FetchResponse) GetEnds() *PartitionEnds {
-	if x != nil {
-		return x.Ends
 	}
 	return nil
 }
@@ -3336,11 +3336,12 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"cost_bytes\x18\x05 \x01(\x03R\tcostBytes\x12!\n" +
 	"\fcost_records\x18\x06 \x01(\x03R\vcostRecords\x12+\n" +
 	"\x06opened\x18\a \x01(\v2\x13.taffrail.v1.OpenedR\x06opened\x12*\n" +
-	"\x06closed\x18\b \x01(\v2\x12.google.rpc.StatusR\x06closed\x125\n" +
+	"\x06closed\x18\b \x01(\v2\x12.google.rpc.StatusR\x06closed\x12.\n" +
+	"\x04ends\x18\t \x01(\v2\x1a.taffrail.v1.PartitionEndsR\x04ends\x125\n" +
 	"\arecords\x18\x0e \x03(\v2\x1b.taffrail.v1.ConsumedRecordR\arecords\x122\n" +
 	"\abatches\x18\x0f \x03(\v2\x18.taffrail.v1.RecordBatchR\abatches\x120\n" +
-	"\x05parts\x18\x10 \x03(\v2\x1a.taffrail.v1.FetchResponseR\x05parts\x12.\n" +
-	"\x04ends\x18\x11 \x01(\v2\x1a.taffrail.v1.PartitionEndsR\x04endsJ\x04\b\t\x10\x0e\"[\n" +
+	"\x05parts\x18\x10 \x03(\v2\x1a.taffrail.v1.FetchResponseR\x05partsJ\x04\b\n" +
+	"\x10\x0e\"[\n" +
 	"\rPartitionEnds\x12#\n" +
 	"\rstable_offset\x18\x01 \x01(\x03R\fstableOffset\x12%\n" +
 	"\x0ehigh_watermark\x18\x02 \x01(\x03R\rhighWatermark\"\x81\x04\n" +
@@ -3593,10 +3594,10 @@ var file_taffrail_v1_log_service_proto_depIdxs = []int32{
 	7,  // 28: taffrail.v1.FetchResponse.next:type_name -> taffrail.v1.Position
 	23, // 29: taffrail.v1.FetchResponse.opened:type_name -> taffrail.v1.Opened
 	42, // 30: taffrail.v1.FetchResponse.closed:type_name -> google.rpc.Status
-	24, // 31: taffrail.v1.FetchResponse.records:type_name -> taffrail.v1.ConsumedRecord
-	41, // 32: taffrail.v1.FetchResponse.batches:type_name -> taffrail.v1.RecordBatch
-	21, // 33: taffrail.v1.FetchResponse.parts:type_name -> taffrail.v1.FetchResponse
-	22, // 34: taffrail.v1.FetchResponse.ends:type_name -> taffrail.v1.PartitionEnds
+	22, // 31: taffrail.v1.FetchResponse.ends:type_name -> taffrail.v1.PartitionEnds
+	24, // 32: taffrail.v1.FetchResponse.records:type_name -> taffrail.v1.ConsumedRecord
+	41, // 33: taffrail.v1.FetchResponse.batches:type_name -> taffrail.v1.RecordBatch
+	21, // 34: taffrail.v1.FetchResponse.parts:type_name -> taffrail.v1.FetchResponse
 	7,  // 35: taffrail.v1.Opened.next:type_name -> taffrail.v1.Position
 	40, // 36: taffrail.v1.ConsumedRecord.headers:type_name -> taffrail.v1.Header
 	18, // 37: taffrail.v1.ReadRequest.start:type_name -> taffrail.v1.StartPosition

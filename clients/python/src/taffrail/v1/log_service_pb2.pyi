@@ -301,7 +301,7 @@ class FetchClose(_message.Message):
     def __init__(self) -> None: ...
 
 class FetchResponse(_message.Message):
-    __slots__ = ("slot", "high_watermark", "log_start_offset", "next", "cost_bytes", "cost_records", "opened", "closed", "records", "batches", "parts", "ends")
+    __slots__ = ("slot", "high_watermark", "log_start_offset", "next", "cost_bytes", "cost_records", "opened", "closed", "ends", "records", "batches", "parts")
     SLOT_FIELD_NUMBER: _ClassVar[int]
     HIGH_WATERMARK_FIELD_NUMBER: _ClassVar[int]
     LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
@@ -310,10 +310,10 @@ class FetchResponse(_message.Message):
     COST_RECORDS_FIELD_NUMBER: _ClassVar[int]
     OPENED_FIELD_NUMBER: _ClassVar[int]
     CLOSED_FIELD_NUMBER: _ClassVar[int]
+    ENDS_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
-    ENDS_FIELD_NUMBER: _ClassVar[int]
     slot: int
     high_watermark: int
     log_start_offset: int
@@ -322,11 +322,11 @@ class FetchResponse(_message.Message):
     cost_records: int
     opened: Opened
     closed: _status_pb2.Status
+    ends: PartitionEnds
     records: _containers.RepeatedCompositeFieldContainer[ConsumedRecord]
     batches: _containers.RepeatedCompositeFieldContainer[_records_pb2.RecordBatch]
     parts: _containers.RepeatedCompositeFieldContainer[FetchResponse]
-    ends: PartitionEnds
-    def __init__(self, slot: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., cost_bytes: _Optional[int] = ..., cost_records: _Optional[int] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[FetchResponse, _Mapping]]] = ..., ends: _Optional[_Union[PartitionEnds, _Mapping]] = ...) -> None: ...
+    def __init__(self, slot: _Optional[int] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., cost_bytes: _Optional[int] = ..., cost_records: _Optional[int] = ..., opened: _Optional[_Union[Opened, _Mapping]] = ..., closed: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., ends: _Optional[_Union[PartitionEnds, _Mapping]] = ..., records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[FetchResponse, _Mapping]]] = ...) -> None: ...
 
 class PartitionEnds(_message.Message):
     __slots__ = ("stable_offset", "high_watermark")

@@ -17,7 +17,7 @@ import java.util.List;
  *     released
  */
 record ReceivedAnswer(FetchResponse header, ByteBuf content) {
-    /** The fields with records come after those that a forwarding broker needs. */
+    /** The fields with records have the highest numbers, so they come last. */
     private static final int FIRST_CONTENT_FIELD = FetchResponse.RECORDS_FIELD_NUMBER;
 
     /** Marshaller for the responses in a message. Only reads, because brokers never send them. */
