@@ -47,7 +47,7 @@ final class FinalizeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         Reply<FinalizedLevel> level =
                 connection.ask(admin -> admin.controllers().finalizeFeatureLevel(dryRun));
-        if (level.value().featureLevel() < FeatureLevel.MAX) {
+        if (!level.value().raised() && level.value().featureLevel() < FeatureLevel.MAX) {
             requireNoNewerBroker(level.value().featureLevel());
         }
         if (output.json()) {
