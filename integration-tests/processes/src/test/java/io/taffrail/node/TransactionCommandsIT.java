@@ -9,6 +9,7 @@ import io.taffrail.node.load.NodeChannel;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,19 +66,20 @@ class TransactionCommandsIT {
                 .containsPattern(id + " +night shift é +- +open +- +0 +0 +2m ");
         assertThat(node.metric("taffrail_transactions_open ")).isGreaterThanOrEqualTo(1);
         assertThat(node.metric("taffrail_transaction_oldest_age_seconds ")).isPositive();
-        assertThat(run("consume undecided --from earliest --until-end")).isEmpty();
+        FutureTask<String> export =
+                new FutureTask<>(() -> run("consume undecided --from earliest --until-end"));
+        new Thread(export, "export").start();
 
         assertThat(taffrail.runHere("transaction", "abort", id, "--group", "another").err())
                 .contains("cannot close writer " + id);
+        assertThat(export).isNotDone();
         assertThat(run("transaction abort " + id + " --group undecided -o json"))
                 .isEqualTo("{\"writerId\":\"" + id + "\",\"committedCount\":0}\n");
 
         Deadline.await("the transaction has ended", () -> !run("transaction list").contains(id));
         assertThat(run("transaction describe undecided -o json"))
                 .contains("\"name\":\"night shift é\"", "\"closedCause\":\"OPERATOR\"");
-        Deadline.await(
-                "readers continue",
-                () -> run("consume undecided --from earliest --until-end").equals("later\n"));
+        assertThat(export.get()).isEqualTo("later\n");
         assertThat(run("consume undecided --group undecided --until-end")).isEqualTo("later\n");
     }
 
