@@ -99,7 +99,9 @@ final class LossVerdict {
         return loss.topic()
                 + "-"
                 + loss.entry().partition()
-                + (from.isPresent() ? " from offset " + from.getAsLong() : "");
+                + (from.isPresent() && !loss.blocksRepair()
+                        ? " from offset " + from.getAsLong()
+                        : "");
     }
 
     private static String state(LossCause cause) {
