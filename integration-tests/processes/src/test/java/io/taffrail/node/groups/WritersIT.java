@@ -15,11 +15,16 @@ import io.taffrail.api.v1.ResetGroupOffsetsRequest;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.console.records.RecordQuery;
+import io.taffrail.console.records.Selection;
+import io.taffrail.console.web.Parameters;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.StubTransactions;
 import io.taffrail.node.load.NodeChannel;
 import io.taffrail.workload.Deadline;
+import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -99,6 +104,20 @@ class WritersIT {
             log.commit(writer);
             Deadline.await("a record arrives", () -> !member.offsets(0).isEmpty());
             assertThat(member.offsets(0)).containsExactly(2L);
+        }
+    }
+
+    @Test
+    void theConsolesSearchByTimeCoversWhatWaitsBehindAnOpenTransaction(NodeProcess node) {
+        Writer writer = log.begin("open");
+        log.append("waits");
+        Map<String, String> url =
+                Map.of("topic", name, "from", "time", "time", "2001-01-01T00:00:00");
+        try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
+            assertThat(Selection.of(client.admin(), RecordQuery.of(new Parameters(url))).size())
+                    .isEqualTo(2);
+        } finally {
+            log.abort(writer);
         }
     }
 
