@@ -3,6 +3,7 @@ package io.taffrail.broker.connection;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufHolder;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -65,6 +66,24 @@ public final class TransportMemory extends ChannelInboundHandlerAdapter {
     public static void abort(Channel channel) {
         channel.config().setAutoRead(false);
         channel.eventLoop().execute(() -> channel.unsafe().close(channel.voidPromise()));
+    }
+
+    @Override
+    public void channelUnregistered(ChannelHandlerContext context) {
+        context.fireChannelUnregistered();
+        if (unread.isEvicted() && context.alloc() instanceof PooledByteBufAllocator pool) {
+            // Later, because the handlers release their buffers when they are removed.
+            context.executor().execute(() -> emptyThreadCache(pool));
+        }
+    }
+
+    /**
+     * Frees the buffers that this thread keeps for reuse. After an eviction they are spread over
+     * most chunks of the pool, so direct memory would stay scarce for the other clients.
+     */
+    private static void emptyThreadCache(PooledByteBufAllocator pool) {
+        pool.trimCurrentThreadCache(); // spares as many buffers as were used since the last call
+        pool.trimCurrentThreadCache();
     }
 
     @Override
