@@ -197,16 +197,16 @@ class ReleasedBuildIT {
             log.append("held back");
 
             readers.start(release.hasGroupsAndRules());
-            readers.requireAtEnd("plain", "committed");
+            readers.requireAtEnd(2, "plain", "committed");
 
             log.commit(open);
             log.abort(log.begin("aborted at the end"));
             log.settle();
-            readers.requireAtEnd("plain", "committed", "open", "held back");
+            readers.requireAtEnd(0, "plain", "committed", "open", "held back");
 
             log.commit(log.begin("before a marker"));
             log.settle();
-            readers.requireAtEnd("plain", "committed", "open", "held back", "before a marker");
+            readers.requireAtEnd(0, "plain", "committed", "open", "held back", "before a marker");
         }
     }
 

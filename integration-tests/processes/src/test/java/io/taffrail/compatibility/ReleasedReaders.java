@@ -63,8 +63,8 @@ final class ReleasedReaders implements AutoCloseable {
                         .start());
     }
 
-    /** Checks that these readers and a new one get exactly the values, and that no lag is left. */
-    void requireAtEnd(String... values) throws Exception {
+    /** Checks that these readers and a new one get exactly the values, and the group's lag. */
+    void requireAtEnd(long lag, String... values) throws Exception {
         for (Path output : byOutput.keySet()) {
             Deadline.await(
                     output + " has all values",
@@ -72,8 +72,9 @@ final class ReleasedReaders implements AutoCloseable {
         }
         if (hasMember) {
             // A released member commits the offset after its last record, not that after a marker.
-            Deadline.await("the group has no lag", this::hasNoLag);
-            assertThat(run("group", "describe", "g")).containsPattern("(?m)^t +0 +\\d+ +0 ");
+            Deadline.await("the group has the lag " + lag, () -> hasLag(lag));
+            assertThat(run("group", "describe", "g"))
+                    .containsPattern("(?m)^t +0 +\\d+ +" + lag + " ");
         }
         assertThat(run("consume", "t", "--until-end").lines()).containsExactly(values);
         for (Path output : byOutput.keySet()) {
@@ -90,12 +91,13 @@ final class ReleasedReaders implements AutoCloseable {
         return outcome.out();
     }
 
-    private boolean hasNoLag() {
+    private boolean hasLag(long lag) {
         return GroupServiceGrpc.newBlockingStub(channel)
                 .describeGroup(DescribeGroupRequest.newBuilder().setGroupId("g").build())
                 .getPartitionsList()
                 .stream()
-                .anyMatch(partition -> partition.hasLagRecords() && partition.getLagRecords() == 0);
+                .anyMatch(
+                        partition -> partition.hasLagRecords() && partition.getLagRecords() == lag);
     }
 
     @Override
