@@ -63,16 +63,9 @@ public final class ProducerStates {
         limit.add(this);
     }
 
-    /**
-     * Returns a copy of the states for a snapshot. A log with any number of aborts leaves out their
-     * writers, because they would not give way after a restart.
-     */
+    /** Returns a copy of the states. */
     synchronized Map<Long, ProducerState> byId() {
-        Map<Long, ProducerState> copy = new LinkedHashMap<>(byId);
-        if (keepsAbortsOnDisk()) {
-            abortedWriters.forEach(copy::remove);
-        }
-        return copy;
+        return new LinkedHashMap<>(byId);
     }
 
     public synchronized int size() {
@@ -168,7 +161,7 @@ public final class ProducerStates {
     }
 
     /** Keeps only the latest writers that aborted, whose late batches may still arrive. */
-    private synchronized void noteAbort(long writerId, int number) {
+    synchronized void noteAbort(long writerId, int number) {
         ProducerState state = byId.get(writerId);
         if (state != null && state.epoch() == number) {
             abortedWriters.add(writerId);

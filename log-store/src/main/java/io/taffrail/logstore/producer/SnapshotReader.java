@@ -91,6 +91,9 @@ final class SnapshotReader {
             Producer oldest = kept.remove();
             states.put(oldest.id, oldest.state);
         }
+        states.transactions()
+                .abortedIds()
+                .forEach(id -> states.noteAbort(id.writerId(), id.number()));
         return states;
     }
 

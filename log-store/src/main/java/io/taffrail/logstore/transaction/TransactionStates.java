@@ -136,6 +136,14 @@ public final class TransactionStates {
         return aborted;
     }
 
+    /** Returns the transactions in memory that were aborted as a whole, oldest first. */
+    public synchronized List<TransactionId> abortedIds() {
+        return byMarker.stream()
+                .filter(range -> range.firstSequence() == 0)
+                .map(range -> new TransactionId(range.writerId(), range.number()))
+                .toList();
+    }
+
     /** Returns whether there are aborted ranges, in memory or evicted. */
     public boolean hasAborts() {
         return !aborted.isEmpty();
