@@ -93,8 +93,8 @@ final class GroupMethods {
     /** Asks all coordinators, because each knows only its own groups. */
     private CompletableFuture<ListGroupsResponse> list(ListGroupsRequest request) {
         Page page = Page.of(request.getPageSize(), request.getPageToken());
-        if (topic.isAbsent()) {
-            return CompletableFuture.completedFuture(
+        if (!topic.exists()) {
+            return topic.answerWithout(
                     ListGroupsResponse.newBuilder().setTopic(request.getTopic()).build());
         }
         AskCoordinatorRequest question =

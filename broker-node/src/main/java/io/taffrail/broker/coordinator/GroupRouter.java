@@ -271,8 +271,8 @@ final class GroupRouter implements GroupAccess, WriterAccess {
     @Override
     public CompletableFuture<WriterResponse> ask(
             int partition, WriterRequest request, Optional<String> principal) {
-        if ((request.hasDescribe() || request.hasGroupsOf()) && topic.isAbsent()) {
-            return CompletableFuture.completedFuture(WriterResponse.getDefaultInstance());
+        if ((request.hasDescribe() || request.hasGroupsOf()) && !topic.exists()) {
+            return topic.answerWithout(WriterResponse.getDefaultInstance());
         }
         AskCoordinatorRequest question =
                 AskCoordinatorRequest.newBuilder()
@@ -288,8 +288,8 @@ final class GroupRouter implements GroupAccess, WriterAccess {
      * Moves a group, which is created if it does not exist. Completes with its former positions.
      */
     CompletableFuture<PreviousPositions> setPositions(SetPositions change) {
-        if (change.getValidateOnly() && topic.isAbsent()) {
-            return CompletableFuture.completedFuture(PreviousPositions.getDefaultInstance());
+        if (change.getValidateOnly() && !topic.exists()) {
+            return topic.answerWithout(PreviousPositions.getDefaultInstance());
         }
         AskCoordinatorRequest request =
                 AskCoordinatorRequest.newBuilder().setSetPositions(change).build();
@@ -309,9 +309,10 @@ final class GroupRouter implements GroupAccess, WriterAccess {
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }
-        if (topic.isAbsent()) {
-            return CompletableFuture.failedFuture(
-                    StatusTranslator.toException(GroupDescriptions.unknown(groupId)));
+        if (!topic.exists()) {
+            return topic.answerWithout(
+                            StatusTranslator.toException(GroupDescriptions.unknown(groupId)))
+                    .thenCompose(CompletableFuture::failedFuture);
         }
         return ask(GroupTopic.partitionOf(groupId), request);
     }

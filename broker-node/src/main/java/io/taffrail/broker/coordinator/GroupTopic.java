@@ -78,17 +78,17 @@ public final class GroupTopic {
     }
 
     /**
-     * Returns whether the cluster has no groups because it lacks the topic.
-     *
-     * @throws io.grpc.StatusRuntimeException if this broker has no metadata yet
+     * Returns the answer of a cluster that has no groups because it lacks the topic. Fails instead
+     * if this broker has no metadata yet.
      */
-    boolean isAbsent() {
-        NoMetadata.refuse(cluster.image());
-        return !exists();
+    <T> CompletableFuture<T> answerWithout(T answer) {
+        return NoMetadata.isIn(cluster.image()) || exists() // the metadata has just arrived
+                ? CompletableFuture.failedFuture(StatusTranslator.toException(NoMetadata.failure()))
+                : CompletableFuture.completedFuture(answer);
     }
 
     /** Returns whether this broker knows the topic. */
-    private boolean exists() {
+    boolean exists() {
         return cluster.image().topic(NAME).isPresent();
     }
 
