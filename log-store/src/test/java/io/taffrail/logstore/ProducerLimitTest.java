@@ -15,8 +15,10 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -235,6 +237,21 @@ class ProducerLimitTest {
         log.close();
 
         assertThat(flood(open("a", onDisk), 1, 200)).isEqualTo(80);
+    }
+
+    @Test
+    void aDamagedLastOffsetHidesNoLaterProducerFromRecovery() throws IOException {
+        PartitionLog log = open("a", limit);
+        flood(log, 1, 3);
+        log.abandon();
+        try (RandomAccessFile file =
+                new RandomAccessFile(log.segments().get(0).path().toFile(), "rw")) {
+            file.seek(RecordBatchLayout.LAST_OFFSET_DELTA_POSITION);
+            file.write(64);
+        }
+
+        assertThat(open("a", limit).damage()).hasSize(1);
+        assertThat(limit.producers()).isEqualTo(2);
     }
 
     private static void abort(PartitionLog log, long writer) throws IOException {

@@ -37,11 +37,12 @@ final class SegmentEntries {
                     scanner = segment.scan(Depth.HEADERS, next.get(), logBytes);
                     continue;
                 }
-                long entryEnd = RecordBatchLayout.endOffset(scanner.buffer(), scanner.at());
-                if (entryEnd > endOffset) {
+                // Only the base offset is verified here. A damaged end must not hide later entries.
+                if (RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at()) >= endOffset) {
                     return;
                 }
-                if (entryEnd > from) {
+                long entryEnd = RecordBatchLayout.endOffset(scanner.buffer(), scanner.at());
+                if (entryEnd > from && entryEnd <= endOffset) {
                     visitor.visit(scanner.buffer(), scanner.at());
                 }
             }
