@@ -7,8 +7,10 @@ import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.ProducerRecovery;
+import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.logstore.segment.SegmentSummary;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -211,7 +213,8 @@ final class LogSegments {
         last.acquire();
         try {
             long position = last.positionOf(offset);
-            long newEndOffset = last.offsetAt(position);
+            SegmentSummary prefix = last.prefix(position);
+            long newEndOffset = prefix.endOffset();
             if (newEndOffset < floor) {
                 last.requireEntryAt(position, newEndOffset);
                 throw new IllegalArgumentException(
@@ -224,8 +227,8 @@ final class LogSegments {
             }
             lowerClaims.lowerTo(newEndOffset);
             deleteFromTop(kept);
-            last.reopen();
-            last.truncateTo(position);
+            last.reopen(Depth.WHOLE);
+            last.truncateTo(prefix);
         } finally {
             last.release();
         }
@@ -238,7 +241,7 @@ final class LogSegments {
         Segment last = current.get(keptBelow(offset) - 1);
         last.acquire();
         try {
-            return last.offsetAt(last.positionOf(offset));
+            return last.prefix(last.positionOf(offset)).endOffset();
         } finally {
             last.release();
         }

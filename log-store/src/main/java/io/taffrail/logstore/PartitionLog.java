@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -916,6 +917,7 @@ public final class PartitionLog implements AutoCloseable {
      */
     public long truncateTo(long offset, TruncationReason reason) throws IOException {
         boolean free = reason == TruncationReason.OUT_OF_ISR_AND_ELR;
+        List<DamagedRange> met = new ArrayList<>();
         guard.exclusively(
                 free,
                 () -> {
@@ -929,9 +931,10 @@ public final class PartitionLog implements AutoCloseable {
                                                 floor));
                     }
                     if (offset < logEndOffset() || !damage().isEmpty()) {
-                        shorten(() -> cut(Math.min(offset, logEndOffset()), floor));
+                        shorten(() -> cut(Math.min(offset, logEndOffset()), floor, met));
                     }
                 });
+        met.forEach(this::foundDamage);
         return logEndOffset();
     }
 
@@ -961,7 +964,7 @@ public final class PartitionLog implements AutoCloseable {
         }
     }
 
-    private void cut(long offset, long floor) throws IOException {
+    private void cut(long offset, long floor, List<DamagedRange> met) throws IOException {
         segments.cut(
                 offset,
                 floor,
@@ -973,7 +976,8 @@ public final class PartitionLog implements AutoCloseable {
         epochs.truncateFromEnd(logEndOffset());
         epochs.persist();
         writer.restoreProducers(
-                ProducerRecovery.atEnd(context, segments.current(), new ArrayList<>()));
+                ProducerRecovery.atEnd(
+                        context, segments.current(), Set.of(), new ArrayList<>(), met));
         context.files().syncDirectory(context.directory());
         guard.forgetDamageFrom(logEndOffset());
     }
@@ -1026,6 +1030,9 @@ public final class PartitionLog implements AutoCloseable {
             ProducerStates then = ProducerRecovery.asOf(offset, context, segments.current());
             return new RestartPoint(
                     offset, ProducerSnapshot.encodeForRestart(then, offset), tombstoneHorizon());
+        } catch (DamagedEntryException e) {
+            reader.foundDamage(e);
+            throw e;
         } finally {
             guard.unlock();
         }

@@ -224,7 +224,7 @@ final class ConfigTable {
                     "checkpoint.interval.ms",
                     30_000,
                     "Time between writes of recovery points. After a crash, the next start"
-                            + " verifies all records above them.");
+                            + " verifies each segment that is active or ends above them.");
     static final ConfigKey<Duration> SCRUB_INTERVAL =
             interval(
                     "scrub.interval.ms",

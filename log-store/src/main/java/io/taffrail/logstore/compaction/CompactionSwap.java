@@ -4,6 +4,7 @@ package io.taffrail.logstore.compaction;
 import io.taffrail.logstore.files.Directory;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SmallFile;
+import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.SegmentSummary;
@@ -71,7 +72,7 @@ public record CompactionSwap(
         directory.sync();
         deleteOthers(context, baseOffsets, directory);
         Segment replacement = Segment.closed(context, first, summary);
-        replacement.writeIndexes();
+        replacement.writeIndexes(Depth.HEADERS); // compaction has just verified each entry
         return replacement;
     }
 

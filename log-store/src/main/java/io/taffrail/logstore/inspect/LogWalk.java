@@ -57,6 +57,16 @@ public final class LogWalk implements Closeable {
 
     /** Returns the next step, or empty at the end of the log. */
     public Optional<LogStep> next() throws IOException {
+        Optional<LogStep> step = step();
+        while (step.isPresent()
+                && step.get() instanceof Entry entry
+                && entry.endOffset() <= fromOffset) {
+            step = step();
+        }
+        return step;
+    }
+
+    private Optional<LogStep> step() throws IOException {
         while (scanner == null || scanner.atEnd()) {
             if (ahead.isEmpty()) {
                 return Optional.empty();
@@ -98,19 +108,23 @@ public final class LogWalk implements Closeable {
         scanner = scanner(Depth.WHOLE, from);
     }
 
-    /** Returns the position where reading begins. Reads only headers, which is fast. */
+    /**
+     * Returns the position of the last entry that begins at or below {@code offset}, or of the last
+     * one before damage. Reads only headers, which prove the first offset of an entry but not the
+     * last.
+     */
     private long positionOf(long offset) throws IOException {
         scanner = scanner(Depth.HEADERS, 0);
-        while (!scanner.atEnd()) {
-            if (scanner.next() != EntryCheck.VALID
-                    || !continues()
-                    || RecordBatchLayout.endOffset(scanner.buffer(), scanner.at()) > offset) {
-                return scanner.position();
-            }
-            expectedOffset = RecordBatchLayout.endOffset(scanner.buffer(), scanner.at());
+        long position = 0;
+        while (!scanner.atEnd()
+                && scanner.next() == EntryCheck.VALID
+                && continues()
+                && RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at()) <= offset) {
+            position = scanner.position();
+            expectedOffset = RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at());
             lastEpoch = RecordBatchLayout.leaderEpoch(scanner.buffer(), scanner.at());
         }
-        return scanner.nextPosition();
+        return position;
     }
 
     private boolean continues() {

@@ -13,6 +13,7 @@ import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.DamagedRange.Kind;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.logstore.recovery.SegmentScan.BadTail;
+import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.FileRange;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
@@ -54,6 +55,7 @@ public final class LogRecovery {
     private final List<DamagedRange> damage = new ArrayList<>();
     private final List<Segment> segments = new ArrayList<>();
     private final Set<Segment> scanned = new HashSet<>();
+    private final Set<Segment> verified = new HashSet<>(); // scanned, and without damage
     private final LeaderEpochs scannedEpochs;
 
     private Checkpoint checkpoint;
@@ -104,12 +106,13 @@ public final class LogRecovery {
         readClaims(cleanEndOffset);
         checkJournal(notReplayed);
         openSegments(segmentBases());
-        ProducerStates producers = ProducerRecovery.atEnd(context, segments, notes);
+        ProducerStates producers =
+                ProducerRecovery.atEnd(context, segments, verified, notes, damage);
         deleteBelowLogStart(producers);
         LeaderEpochs epochs = recoverEpochs();
         Segment active = segments.get(segments.size() - 1);
         try {
-            active.reopen(); // also proves that the file can be written
+            active.reopen(depthOf(active)); // also proves that the file can be written
             if (damage.isEmpty()) {
                 // With flush=os, a power failure may lose records below the high watermark.
                 fsyncedEnd.lower(endOffset);
@@ -299,8 +302,7 @@ public final class LogRecovery {
                         scannedEpochs,
                         base,
                         lastEpoch,
-                        checkpoint.recoveryPoint(),
-                        fsyncedEnd.offset(),
+                        Math.max(checkpoint.recoveryPoint(), fsyncedEnd.offset()),
                         tearableOffset());
         if (flush == FlushPolicy.COMMIT && scan.unforcedPosition().isPresent()) {
             writeAgain(scan.path(), scan.unforcedPosition().getAsLong(), scan.summary().logBytes());
@@ -309,6 +311,9 @@ public final class LogRecovery {
         damage.addAll(scan.damage());
         open(base, scan.summary());
         scanned.add(segments.get(segments.size() - 1));
+        if (scan.damage().isEmpty()) {
+            verified.add(segments.get(segments.size() - 1));
+        }
         if (scan.badTail().isEmpty()) {
             return false;
         }
@@ -328,6 +333,11 @@ public final class LogRecovery {
         cut(scan, tail);
         notes.add("removed " + tail.bytes() + " bytes of a torn tail: " + where);
         return true;
+    }
+
+    /** Returns how much of a segment's entries must be read again before their headers count. */
+    private Depth depthOf(Segment segment) {
+        return verified.contains(segment) ? Depth.HEADERS : Depth.WHOLE;
     }
 
     /**
@@ -450,12 +460,14 @@ public final class LogRecovery {
             long[] previousEnd = {segment.baseOffset()}; // start of the next epoch: see SegmentScan
             SegmentEntries.visit(
                     segment,
+                    Depth.WHOLE,
                     segment.baseOffset(),
                     Long.MAX_VALUE,
                     (buffer, at) -> {
                         epochs.found(RecordBatchLayout.leaderEpoch(buffer, at), previousEnd[0]);
                         previousEnd[0] = RecordBatchLayout.endOffset(buffer, at);
-                    });
+                    },
+                    SegmentEntries.addingTo(damage));
         }
         return epochs;
     }
@@ -473,7 +485,7 @@ public final class LogRecovery {
                 continue;
             }
             if (!(scanned.contains(segment) ? segment.hasIndexes() : segment.seemsIndexed())) {
-                segment.writeIndexes();
+                segment.writeIndexes(depthOf(segment));
             } else if (scanned.contains(segment)) {
                 segment.forceIndexes();
             }

@@ -4,11 +4,14 @@ package io.taffrail.logstore.recovery;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
+import io.taffrail.logstore.segment.DamagedEntryException;
+import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.model.batch.Markers;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 
 /** Recovery of the producer state from the last valid snapshot and the entries after it (P23). */
 public final class ProducerRecovery {
@@ -17,9 +20,17 @@ public final class ProducerRecovery {
     /**
      * Returns the producer state at the end of a log that was opened or truncated. Deletes damaged
      * snapshots and those above the end.
+     *
+     * @param verified segments whose entries the caller has just verified
+     * @param damage receives the damage that hides entries from the state
      */
     public static ProducerStates atEnd(
-            SegmentContext context, List<Segment> segments, List<String> notes) throws IOException {
+            SegmentContext context,
+            List<Segment> segments,
+            Set<Segment> verified,
+            List<String> notes,
+            List<DamagedRange> damage)
+            throws IOException {
         long endOffset = segments.get(segments.size() - 1).endOffset();
         for (ProducerSnapshot snapshot :
                 ProducerSnapshot.list(context.files(), context.directory())) {
@@ -34,11 +45,32 @@ public final class ProducerRecovery {
                 context.files().delete(snapshot.path());
             }
         }
-        return asOf(endOffset, context, segments);
+        return asOf(endOffset, context, segments, verified, SegmentEntries.addingTo(damage));
     }
 
-    /** Returns the producer state after all entries that end at or below {@code offset}. */
+    /**
+     * Returns the producer state after all entries that end at or below {@code offset}.
+     *
+     * @throws DamagedEntryException if damage hides an entry that the state needs
+     */
     public static ProducerStates asOf(long offset, SegmentContext context, List<Segment> segments)
+            throws IOException {
+        return asOf(
+                offset,
+                context,
+                segments,
+                Set.of(),
+                (damage, endOffset) -> {
+                    throw damage;
+                });
+    }
+
+    private static ProducerStates asOf(
+            long offset,
+            SegmentContext context,
+            List<Segment> segments,
+            Set<Segment> verified,
+            SegmentEntries.DamageHandler onDamage)
             throws IOException {
         ProducerStates producers = new ProducerStates(context.maxProducers());
         long from = segments.get(0).baseOffset();
@@ -55,7 +87,9 @@ public final class ProducerRecovery {
         }
         for (Segment segment : segments) {
             if (segment.endOffset() > from && segment.baseOffset() < offset) {
-                SegmentEntries.visit(segment, from, offset, replayInto(producers, context));
+                Depth depth = verified.contains(segment) ? Depth.HEADERS : Depth.WHOLE;
+                SegmentEntries.visit(
+                        segment, depth, from, offset, replayInto(producers, context), onDamage);
             }
         }
         return producers;

@@ -19,10 +19,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Scan of one segment from front to back. Reads only headers below the recovery point, and every
- * byte above it. Checks that offsets and epochs continue those before. Steps over damage if a valid
- * entry follows it, and stops at damage otherwise. Also stops at a sector that a power failure has
- * left unwritten (P17). Changes nothing.
+ * Scan of one segment from front to back. Verifies every byte, because only the checksum of the
+ * body covers the last offset and the times that the summary takes from an entry. Checks that
+ * offsets and epochs continue those before. Steps over damage if a valid entry follows it, and
+ * stops at damage otherwise. Also stops at a sector that a power failure has left unwritten (P17).
+ * Changes nothing.
  */
 final class SegmentScan {
     private static final int SECTOR_BYTES = 512;
@@ -70,7 +71,6 @@ final class SegmentScan {
             LeaderEpochs epochs,
             long baseOffset,
             int lastEpoch,
-            long recoveryPoint,
             long fsyncedEndOffset,
             long tearableOffset)
             throws IOException {
@@ -78,9 +78,7 @@ final class SegmentScan {
                 new SegmentScan(
                         context, epochs, baseOffset, lastEpoch, fsyncedEndOffset, tearableOffset);
         try (LogFile file = context.files().open(scan.path, OpenMode.READ)) {
-            long size = file.size();
-            long position = scan.scan(file, Depth.HEADERS, 0, size, recoveryPoint);
-            scan.scan(file, Depth.WHOLE, position, size, Long.MAX_VALUE);
+            scan.scan(file, file.size());
         }
         return scan;
     }
@@ -102,21 +100,12 @@ final class SegmentScan {
         this.lastEpoch = lastEpoch;
     }
 
-    /**
-     * Scans entries that end at or below {@code untilOffset}. Returns the position after the last
-     * of them.
-     */
-    private long scan(LogFile file, Depth depth, long from, long size, long untilOffset)
-            throws IOException {
-        EntryScanner scanner = new EntryScanner(file, context.partition(), depth, from, size);
-        while (!scanner.atEnd() && expectedOffset < untilOffset) {
+    private void scan(LogFile file, long size) throws IOException {
+        EntryScanner scanner = new EntryScanner(file, context.partition(), Depth.WHOLE, 0, size);
+        while (!scanner.atEnd()) {
             EntryCheck check = scanner.next();
             if (check == EntryCheck.VALID && continues(scanner)) {
-                if (RecordBatchLayout.endOffset(scanner.buffer(), scanner.at()) > untilOffset) {
-                    // The entry ends above the limit, so its header is not enough.
-                    return scanner.position();
-                }
-                take(scanner, depth);
+                take(scanner);
                 continue;
             }
             if (check == EntryCheck.NEWER_FORMAT) {
@@ -134,7 +123,7 @@ final class SegmentScan {
                                 check,
                                 check == EntryCheck.INCOMPLETE,
                                 next.isPresent());
-                return size;
+                return;
             }
             damage.add(
                     new DamagedRange(
@@ -143,9 +132,8 @@ final class SegmentScan {
                             RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at()),
                             path + ", bytes " + bad + " to " + next.get() + ": " + check));
             expectedOffset = RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at());
-            scanner = new EntryScanner(file, context.partition(), depth, next.get(), size);
+            scanner = new EntryScanner(file, context.partition(), Depth.WHOLE, next.get(), size);
         }
-        return scanner.nextPosition();
     }
 
     /**
@@ -174,7 +162,7 @@ final class SegmentScan {
                 && RecordBatchLayout.leaderEpoch(scanner.buffer(), scanner.at()) >= lastEpoch;
     }
 
-    private void take(EntryScanner scanner, Depth depth) {
+    private void take(EntryScanner scanner) {
         // The epoch begins where the entry before it ends. Its own first entry may begin later,
         // because compaction can remove the first entries of an epoch, but never the last one.
         epochs.found(RecordBatchLayout.leaderEpoch(scanner.buffer(), scanner.at()), expectedOffset);
@@ -186,11 +174,9 @@ final class SegmentScan {
                         context.timestampType().maxTimestampMs(scanner.buffer(), scanner.at()));
         expectedOffset = summary.endOffset();
         lastEpoch = summary.lastEpoch();
-        if (depth == Depth.WHOLE) {
-            bytesVerified += scanner.nextPosition() - scanner.position();
-            if (unforcedPosition.isEmpty() && expectedOffset > fsyncedEndOffset) {
-                unforcedPosition = OptionalLong.of(scanner.position());
-            }
+        bytesVerified += scanner.nextPosition() - scanner.position();
+        if (unforcedPosition.isEmpty() && expectedOffset > fsyncedEndOffset) {
+            unforcedPosition = OptionalLong.of(scanner.position());
         }
     }
 

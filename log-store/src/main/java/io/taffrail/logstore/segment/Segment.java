@@ -98,12 +98,14 @@ public final class Segment {
     /**
      * Makes a closed segment active again. Used for the last segment when a log is opened or
      * truncated. If this fails, {@link #abandon} releases the file.
+     *
+     * @param depth depth of the scan for missing indexes, see {@link #writeIndexes(Depth)}
      */
-    public void reopen() throws IOException {
+    public void reopen(Depth depth) throws IOException {
         if (activeIndexes != null) {
             return;
         }
-        activate(indexes(), OpenMode.READ_WRITE);
+        activate(indexes(depth), OpenMode.READ_WRITE);
         deleteIndexes(context, baseOffset);
     }
 
@@ -228,10 +230,13 @@ public final class Segment {
      * Writes the indexes of a closed segment that has none. Their contents are durable when it
      * returns, but not their names. Does nothing if there is no room or no file descriptor for
      * them.
+     *
+     * @param depth {@link Depth#HEADERS} only if the caller has just verified the entries, because
+     *     only the checksum of the body covers their times
      */
-    public void writeIndexes() throws IOException {
+    public void writeIndexes(Depth depth) throws IOException {
         try {
-            SegmentIndexes indexes = rebuild(summary);
+            SegmentIndexes indexes = rebuild(summary, depth);
             writeIndexes(indexes);
             closedIndexes = new SoftReference<>(indexes);
             forceIndexes();
@@ -303,14 +308,12 @@ public final class Segment {
         rest();
     }
 
-    /**
-     * Truncates the active segment to {@code position}, where an entry must begin. Durable when it
-     * returns.
-     */
-    public void truncateTo(long position) throws IOException {
+    /** Truncates the active segment to the result of {@link #prefix}. Durable when it returns. */
+    public void truncateTo(SegmentSummary prefix) throws IOException {
+        long position = prefix.logBytes();
         SegmentIndexes indexes = activeIndexes;
         LogFile open = fileForAppends(OpenMode.READ_WRITE);
-        summary = rescan(position);
+        summary = prefix;
         indexes.truncateTo(position);
         generation.incrementAndGet(); // first, so that no reader sends what it lends after this
         if (position < lentBytes.get()
@@ -339,11 +342,32 @@ public final class Segment {
         lentBytes.accumulateAndGet(endPosition, Math::max);
     }
 
-    /** Returns the summary of the first {@code position} bytes. */
-    private SegmentSummary rescan(long position) throws IOException {
-        SegmentSummary kept = SegmentSummary.empty(baseOffset);
-        EntryScanner scanner =
-                new EntryScanner(file(), context.partition(), Depth.HEADERS, 0, position);
+    /**
+     * Returns the summary of the first {@code position} bytes. An entry must begin or end there.
+     * The caller must have acquired the segment.
+     *
+     * <p>A header alone does not prove its last offset and its times. So this verifies the entries
+     * from the last indexed one on, and takes the earlier times from the index.
+     */
+    public SegmentSummary prefix(long position) throws IOException {
+        SegmentSummary known = summary;
+        if (position == known.logBytes()) {
+            return known;
+        }
+        SegmentIndexes indexes = indexes();
+        long indexed = indexes.offsets().floorOfPosition(position - 1).orElse(0);
+        SegmentSummary before = rescan(SegmentSummary.empty(baseOffset), Depth.HEADERS, indexed);
+        if (indexed > 0) {
+            before = before.withMaxTimestampMs(indexes.times().maxTimestampBefore(indexed));
+        }
+        return rescan(before, Depth.WHOLE, position);
+    }
+
+    /** Adds the entries up to {@code position} to the summary of those before them. */
+    private SegmentSummary rescan(SegmentSummary before, Depth depth, long position)
+            throws IOException {
+        SegmentSummary kept = before;
+        EntryScanner scanner = scan(depth, before.logBytes(), position);
         while (!scanner.atEnd()) {
             requireValid(scanner.next(), scanner, kept.endOffset());
             kept = plus(kept, scanner);
@@ -532,17 +556,6 @@ public final class Segment {
         }
     }
 
-    /**
-     * Returns the end offset that the segment would have if it were truncated to {@code position}.
-     * An entry must begin or end there.
-     */
-    public long offsetAt(long position) throws IOException {
-        if (position == 0) {
-            return baseOffset;
-        }
-        return position == summary.logBytes() ? summary.endOffset() : rescan(position).endOffset();
-    }
-
     /** Returns the end offset of the intact entries that precede damage at {@code position}. */
     public long offsetBeforeDamage(long position) throws IOException {
         OffsetIndex offsets = indexes().offsets();
@@ -679,18 +692,22 @@ public final class Segment {
      * caller must have acquired the segment.
      */
     private SegmentIndexes indexes() throws IOException {
+        return indexes(Depth.WHOLE);
+    }
+
+    private SegmentIndexes indexes(Depth depth) throws IOException {
         SegmentIndexes indexes = activeIndexes;
         if (indexes == null) {
             indexes = closedIndexes.get();
         }
         if (indexes == null) {
-            indexes = load();
+            indexes = load(depth);
             closedIndexes = new SoftReference<>(indexes);
         }
         return indexes;
     }
 
-    private SegmentIndexes load() throws IOException {
+    private SegmentIndexes load(Depth depth) throws IOException {
         SegmentSummary known = summary;
         try {
             return SegmentIndexes.read(
@@ -699,16 +716,16 @@ public final class Segment {
                     context.indexIntervalBytes(),
                     known.logBytes());
         } catch (NoSuchFileException | DamagedFileException e) {
-            return rebuild(known);
+            return rebuild(known, depth);
         }
     }
 
-    private SegmentIndexes rebuild(SegmentSummary known) throws IOException {
+    private SegmentIndexes rebuild(SegmentSummary known, Depth depth) throws IOException {
         SegmentIndexes rebuilt = new SegmentIndexes(context.indexIntervalBytes());
         SegmentSummary before = SegmentSummary.empty(baseOffset);
         try (LogFile log = context.files().open(path, OpenMode.READ)) {
             EntryScanner scanner =
-                    new EntryScanner(log, context.partition(), Depth.HEADERS, 0, known.logBytes());
+                    new EntryScanner(log, context.partition(), depth, 0, known.logBytes());
             // Stop at damage. The read that reaches it reports it.
             while (!scanner.atEnd() && scanner.next() == EntryCheck.VALID) {
                 rebuilt.add(scanner.buffer(), scanner.at(), baseOffset, before);

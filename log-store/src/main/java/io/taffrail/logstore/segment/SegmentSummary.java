@@ -52,6 +52,17 @@ public record SegmentSummary(
                 Math.max(maxTimestampMs, timestampMs));
     }
 
+    SegmentSummary withMaxTimestampMs(long timestampMs) {
+        return new SegmentSummary(
+                logBytes,
+                endOffset,
+                entries,
+                lastEpoch,
+                firstAppendTimeMs,
+                maxAppendTimeMs,
+                timestampMs);
+    }
+
     void writeTo(ByteBuffer to) {
         to.putLong(logBytes).putLong(endOffset).putLong(entries).putInt(lastEpoch);
         to.putLong(firstAppendTimeMs).putLong(maxAppendTimeMs).putLong(maxTimestampMs);

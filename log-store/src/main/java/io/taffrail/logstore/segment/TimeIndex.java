@@ -81,6 +81,16 @@ final class TimeIndex {
         return low == 0 ? 0 : Integer.toUnsignedLong(current.positions[low - 1]);
     }
 
+    /** Returns the latest timestamp of all entries before an indexed position. */
+    long maxTimestampBefore(long position) {
+        Slots current = slots;
+        int slot = current.count - 1;
+        while (Integer.toUnsignedLong(current.positions[slot]) > position) {
+            slot--;
+        }
+        return current.timestamps[slot];
+    }
+
     /**
      * Removes slots at or above {@code position}. The next entry that is appended there may get a
      * new one.
