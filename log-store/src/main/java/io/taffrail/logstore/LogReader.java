@@ -17,6 +17,7 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -100,7 +101,7 @@ final class LogReader {
             if (fromOffset >= endOffset || segment.baseOffset() >= endOffset) {
                 break;
             }
-            if (!segment.acquire()) {
+            if (!acquire(segment)) {
                 return Optional.empty();
             }
             boolean handedOver = false;
@@ -127,6 +128,21 @@ final class LogReader {
         return Optional.of(LogSlice.empty(fromOffset));
     }
 
+    /** Acquires a segment for a read. Reports a missing file as damage, and still throws. */
+    private boolean acquire(Segment segment) throws IOException {
+        try {
+            return segment.acquire();
+        } catch (NoSuchFileException e) {
+            log.foundDamage(
+                    new DamagedRange(
+                            DamagedRange.Kind.LOST,
+                            segment.baseOffset(),
+                            segment.endOffset(),
+                            segment.path() + " is missing"));
+            throw e;
+        }
+    }
+
     static int indexOf(List<Segment> segments, long offset) {
         int low = 0;
         int high = segments.size();
@@ -146,6 +162,7 @@ final class LogReader {
         if (fromOffset < firstOffset) {
             firstOffset = firstReadableOffset();
         }
+        int knownDamage = log.damage().size();
         LogReadResult result = read(fromOffset, endOffset, maxBytes, firstOffset);
         if (!(result instanceof LogSlice slice)) {
             return result;
@@ -155,6 +172,9 @@ final class LogReader {
             bytes = slice.copy();
         } catch (IOException e) {
             slice.close();
+            if (log.damage().size() > knownDamage) {
+                return readVerified(fromOffset, endOffset, maxBytes); // ends before the new damage
+            }
             throw e;
         }
         long expected = fromOffset;
@@ -177,6 +197,29 @@ final class LogReader {
         return slice;
     }
 
+    /** Verifies a slice in its file. Returns whether it is damaged, and reports that. */
+    boolean findsDamage(LogSlice slice) throws IOException {
+        Segment segment = slice.segment();
+        EntryScanner scanner =
+                segment.scan(Depth.WHOLE, slice.position(), slice.position() + slice.bytes());
+        while (!scanner.atEnd()) {
+            EntryCheck check = scanner.next();
+            if (slice.isOutdated()) {
+                return false;
+            }
+            if (check != EntryCheck.VALID) {
+                long offset = segment.offsetBeforeDamage(scanner.position());
+                damageAt(
+                        segment,
+                        new DamagedEntryException(
+                                segment.path(), scanner.position(), offset, check),
+                        offset);
+                return true;
+            }
+        }
+        return false;
+    }
+
     private DamagedRange damageAt(LogSlice slice, int at, long expected, EntryCheck check)
             throws IOException {
         DamagedEntryException damage =
@@ -188,15 +231,20 @@ final class LogReader {
     private DamagedRange damageAt(Segment segment, DamagedEntryException damage, long fromOffset)
             throws IOException {
         long logBytes = segment.summary().logBytes();
-        EntryScanner scanner = segment.scan(Depth.HEADERS, damage.position(), logBytes);
+        EntryScanner scanner = segment.scan(Depth.WHOLE, damage.position(), logBytes);
         scanner.next();
         // A scan that began at the damage knows only the segment's first offset.
         long from =
                 damage.expectedOffset() > segment.baseOffset()
                         ? damage.expectedOffset()
                         : segment.offsetBeforeDamage(damage.position());
+        Optional<Long> next = scanner.findValidEntry(from, 0);
+        String cause =
+                scanner.unreadableBelow(next.orElse(logBytes))
+                        .map(e -> ", because the disk cannot read it: " + e.getMessage())
+                        .orElse("");
         long end =
-                scanner.findValidEntry(from, 0).isPresent()
+                next.isPresent()
                         ? RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at())
                         : segment.endOffset();
         DamagedRange range =
@@ -204,7 +252,7 @@ final class LogReader {
                         DamagedRange.Kind.CORRUPT,
                         Math.min(from, fromOffset),
                         Math.max(end, fromOffset + 1),
-                        damage.getMessage());
+                        damage.getMessage() + cause);
         log.foundDamage(range);
         return range;
     }
@@ -280,7 +328,7 @@ final class LogReader {
         Optional<TimedOffset> found = Optional.empty();
         for (int i = indexOf(segments, visible.endOffset() - 1); i >= 0; i--) {
             Segment segment = segments.get(i);
-            if (!segment.acquire()) {
+            if (!acquire(segment)) {
                 return new Search(false, Optional.empty());
             }
             try {
@@ -306,7 +354,7 @@ final class LogReader {
             if (segment.baseOffset() >= visible.endOffset()) {
                 break;
             }
-            if (!segment.acquire()) {
+            if (!acquire(segment)) {
                 return new Search(false, Optional.empty());
             }
             try {

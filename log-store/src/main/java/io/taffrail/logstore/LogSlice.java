@@ -3,6 +3,7 @@ package io.taffrail.logstore;
 
 import static io.taffrail.model.Invariants.check;
 
+import io.taffrail.logstore.segment.BadSectors;
 import io.taffrail.logstore.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -75,6 +76,9 @@ public final class LogSlice implements LogReadResult, AutoCloseable {
     /**
      * Copies bytes into {@code target}, starting {@code from} bytes into the slice, until the
      * target is full or the slice ends. Returns the number of bytes.
+     *
+     * @throws SliceRevokedException also if the disk cannot return the bytes. The log then knows
+     *     that damage, so the next read ends before it
      */
     public synchronized int read(int from, ByteBuffer target) throws IOException {
         int wanted = Math.min(target.remaining(), bytes - from);
@@ -84,10 +88,33 @@ public final class LogSlice implements LogReadResult, AutoCloseable {
         requireHeld();
         int limit = target.limit();
         target.limit(target.position() + wanted);
-        int count = segment.file().read(position + from, target);
-        target.limit(limit);
+        int count;
+        try {
+            count = segment.file().read(position + from, target);
+        } catch (IOException e) {
+            if (BadSectors.isErrorOfDisk(e)) {
+                requireUndamaged();
+            }
+            throw e;
+        } finally {
+            target.limit(limit);
+        }
+        if (count < wanted) {
+            requireUndamaged();
+        }
         requireWhole(count == wanted);
         return count;
+    }
+
+    private void requireUndamaged() throws IOException {
+        if (owner.findsDamage(this)) {
+            throw new SliceRevokedException("the disk cannot return all entries of the slice");
+        }
+    }
+
+    /** Returns whether the log was truncated, so that the slice's bytes may be gone. */
+    boolean isOutdated() {
+        return segment.generation() != generation;
     }
 
     /**
@@ -155,7 +182,7 @@ public final class LogSlice implements LogReadResult, AutoCloseable {
     }
 
     private void requireWhole(boolean complete) throws SliceRevokedException {
-        if (!complete || segment.generation() != generation) {
+        if (!complete || isOutdated()) {
             throw new SliceRevokedException("the log was truncated while the slice was open");
         }
     }

@@ -191,7 +191,7 @@ public final class PartitionLog implements AutoCloseable {
                         this::copyToJournal);
         this.aborts = new AbortIndex(this, writer);
         this.downtime = Downtime.before(environment.clock().wallMs(), recovered.segments());
-        this.slices = new Slices(environment.clock());
+        this.slices = new Slices(environment.clock(), this::findsDamage);
         this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
         this.groupCommit =
@@ -804,6 +804,10 @@ public final class PartitionLog implements AutoCloseable {
         if (guard.addDamage(found)) {
             listener().damageFound(this, found);
         }
+    }
+
+    private boolean findsDamage(LogSlice slice) throws IOException {
+        return reader.findsDamage(slice);
     }
 
     /** Returns the decompressed records of an entry. */

@@ -2,16 +2,29 @@
 package io.taffrail.logstore;
 
 import io.taffrail.model.Clock;
+import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Open slices of one log. Thread-safe. */
 final class Slices {
+    /** Check of a slice whose bytes could not be read. */
+    interface Verifier {
+        /** Returns whether the slice is damaged, and reports that to its log. */
+        boolean findsDamage(LogSlice slice) throws IOException;
+    }
+
     private final Clock clock;
+    private final Verifier verifier;
     private final Set<LogSlice> open = ConcurrentHashMap.newKeySet();
 
-    Slices(Clock clock) {
+    Slices(Clock clock, Verifier verifier) {
         this.clock = clock;
+        this.verifier = verifier;
+    }
+
+    boolean findsDamage(LogSlice slice) throws IOException {
+        return verifier.findsDamage(slice);
     }
 
     void add(LogSlice slice) {

@@ -66,10 +66,7 @@ public final class ZeroCopy {
      * May wait for the disk.
      */
     public ByteBuf take(LogSlice slice, int bytes) throws IOException {
-        // This brings the pages into the cache without a copy. The event loop must find them there.
-        for (int at = 0; at < bytes; ) {
-            at += (int) slice.transferTo(at, bytes - at, NOWHERE.orElseThrow());
-        }
+        cache(slice, bytes);
         FileEntries entries = new FileEntries(pool, slice, bytes, readers);
         Future<?> loading =
                 timer.schedule(
@@ -78,6 +75,19 @@ public final class ZeroCopy {
                         TimeUnit.NANOSECONDS);
         entries.onRelease(() -> loading.cancel(false));
         return entries;
+    }
+
+    /** Brings the pages into the cache without a copy. The event loop must find them there. */
+    private static void cache(LogSlice slice, int bytes) throws IOException {
+        try {
+            for (int at = 0; at < bytes; ) {
+                at += (int) slice.transferTo(at, bytes - at, NOWHERE.orElseThrow());
+            }
+        } catch (IOException e) {
+            // Only a read lets the log find its damage. A transfer may fail because of its target.
+            var unused = slice.copy();
+            throw e;
+        }
     }
 
     /** Called with the entries of each response to a consumer or a follower. */

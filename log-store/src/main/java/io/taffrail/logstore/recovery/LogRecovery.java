@@ -305,7 +305,7 @@ public final class LogRecovery {
                         Math.max(checkpoint.recoveryPoint(), fsyncedEnd.offset()),
                         tearableOffset());
         if (flush == FlushPolicy.COMMIT && scan.unforcedPosition().isPresent()) {
-            writeAgain(scan.path(), scan.unforcedPosition().getAsLong(), scan.summary().logBytes());
+            writeAgain(scan.path(), scan.unforcedPosition().getAsLong(), scan.readableBytes());
         }
         bytesScanned += scan.bytesVerified();
         damage.addAll(scan.damage());
@@ -318,9 +318,10 @@ public final class LogRecovery {
             return false;
         }
         BadTail tail = scan.badTail().get();
-        String where = scan.path() + ", byte " + tail.position() + ": " + tail.check();
-        if (endOffset < knownEndOffset) {
-            damaged(Kind.CORRUPT, endOffset, nextBase.orElse(knownEndOffset), where);
+        String where = scan.path() + ", byte " + tail.position() + ": " + tail.problem();
+        if (endOffset < knownEndOffset || tail.isUnreadable()) {
+            long end = nextBase.orElse(Math.max(knownEndOffset, endOffset + 1));
+            damaged(Kind.CORRUPT, endOffset, end, where);
             endOffset = nextBase.orElse(endOffset);
             return false;
         }
@@ -345,10 +346,13 @@ public final class LogRecovery {
      * keeps the pages readable but never writes them (P18). A crash during this changes no byte.
      */
     private void writeAgain(Path path, long from, long end) throws IOException {
-        ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(REWRITE_BYTES, end - from));
+        ByteBuffer buffer =
+                ByteBuffer.allocate((int) Math.min(REWRITE_BYTES, Math.max(0, end - from)));
         try (var file = files().open(path, FileSystem.OpenMode.READ_WRITE)) {
             for (long position = from; position < end; position += buffer.capacity()) {
-                file.read(position, buffer.clear());
+                file.read(
+                        position,
+                        buffer.clear().limit((int) Math.min(buffer.capacity(), end - position)));
                 file.write(position, buffer.flip());
             }
         }

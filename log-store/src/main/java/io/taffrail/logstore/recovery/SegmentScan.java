@@ -40,6 +40,7 @@ final class SegmentScan {
     private long expectedOffset;
     private int lastEpoch;
     private long bytesVerified;
+    private long readableBytes = Long.MAX_VALUE;
     private OptionalLong unforcedPosition = OptionalLong.empty();
 
     /**
@@ -49,13 +50,15 @@ final class SegmentScan {
      * @param runsPastTheEnd whether the file ends inside the entry, which was then never written
      *     completely and so never acknowledged
      * @param holdsEntries whether valid entries follow the bad one
+     * @param isUnreadable whether the disk has failed to return some of them. They may be intact
      */
     record BadTail(
             long position,
             long bytes,
-            EntryCheck check,
+            String problem,
             boolean runsPastTheEnd,
-            boolean holdsEntries) {}
+            boolean holdsEntries,
+            boolean isUnreadable) {}
 
     /**
      * Scans the segment at {@code baseOffset}.
@@ -113,16 +116,23 @@ final class SegmentScan {
             }
             long bad = scanner.position();
             Optional<Long> next = scanner.findValidEntry(expectedOffset, Math.max(lastEpoch, 0));
+            Optional<IOException> unreadable = scanner.unreadableBelow(next.orElse(size));
+            String problem = unreadable.map(IOException::getMessage).orElse(check.name());
+            if (unreadable.isPresent()) {
+                readableBytes = Math.min(readableBytes, bad);
+            }
             if (next.isEmpty()
-                    || (expectedOffset >= tearableOffset
+                    || (unreadable.isEmpty()
+                            && expectedOffset >= tearableOffset
                             && hasUnwrittenSector(file, bad, next.get()))) {
                 badTail =
                         new BadTail(
                                 bad,
                                 size - bad,
-                                check,
+                                problem,
                                 check == EntryCheck.INCOMPLETE,
-                                next.isPresent());
+                                next.isPresent(),
+                                unreadable.isPresent());
                 return;
             }
             damage.add(
@@ -130,7 +140,7 @@ final class SegmentScan {
                             DamagedRange.Kind.CORRUPT,
                             expectedOffset,
                             RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at()),
-                            path + ", bytes " + bad + " to " + next.get() + ": " + check));
+                            path + ", bytes " + bad + " to " + next.get() + ": " + problem));
             expectedOffset = RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at());
             scanner = new EntryScanner(file, context.partition(), Depth.WHOLE, next.get(), size);
         }
@@ -193,6 +203,11 @@ final class SegmentScan {
     /** Returns the position of the first valid entry that no fsync is known to have covered. */
     OptionalLong unforcedPosition() {
         return unforcedPosition;
+    }
+
+    /** Returns the end of the entries before the first one that the disk could not return. */
+    long readableBytes() {
+        return Math.min(readableBytes, summary.logBytes());
     }
 
     Optional<BadTail> badTail() {

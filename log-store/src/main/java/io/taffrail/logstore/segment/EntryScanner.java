@@ -13,7 +13,8 @@ import java.util.Optional;
 
 /**
  * Reader that walks through the entries of a log file from front to back and checks each one. It
- * stops at the first damaged entry; {@link #findValidEntry} searches beyond it. Not thread-safe.
+ * stops at the first damaged entry; {@link #findValidEntry} searches beyond it. Bytes that the disk
+ * cannot return are damage. Not thread-safe.
  */
 public final class EntryScanner {
     /** Part of each entry that is read and checked. */
@@ -41,6 +42,7 @@ public final class EntryScanner {
     private long bufferPosition;
     private long position;
     private long nextPosition;
+    private Optional<BadSectors.Failure> unreadable = Optional.empty();
 
     /**
      * Creates a scanner of the entries between two positions. An entry must begin at {@code from}.
@@ -113,6 +115,13 @@ public final class EntryScanner {
                                 buffer, at, partition.topicId(), partition.partition());
     }
 
+    /** Returns the error of the disk, if this scan could not read a byte below {@code end}. */
+    public Optional<IOException> unreadableBelow(long end) {
+        return unreadable
+                .filter(failure -> failure.position() < end)
+                .map(BadSectors.Failure::cause);
+    }
+
     /** Returns the position of the current entry in the file. */
     public long position() {
         return position;
@@ -152,6 +161,9 @@ public final class EntryScanner {
         for (long candidate = first; candidate + HEADER_BYTES <= endPosition; candidate++) {
             position = candidate;
             int limit = fill(HEADER_BYTES);
+            if (limit - at() < HEADER_BYTES) {
+                break; // another program has shortened the file
+            }
             if (buffer.get(at()) == RecordBatchLayout.ENTRY_TAG
                     && isEntry(limit)
                     && RecordBatchLayout.baseOffset(buffer, at()) >= fromOffset
@@ -191,7 +203,8 @@ public final class EntryScanner {
         }
         buffer.clear();
         buffer.limit(bytes);
-        file.read(position, buffer);
+        Optional<BadSectors.Failure> failure = BadSectors.read(file, position, buffer);
+        unreadable = unreadable.or(() -> failure);
         buffer.flip();
         bufferPosition = position;
         return buffer.limit();

@@ -14,6 +14,14 @@ public record FileRange(FileSystem files, Path path, long position, long endPosi
 
     /** Appends the bytes to {@code target}. */
     public void appendTo(LogFile target) throws IOException {
+        appendTo(target, LogFile::read);
+    }
+
+    private interface Reading {
+        void read(LogFile source, long position, ByteBuffer target) throws IOException;
+    }
+
+    private void appendTo(LogFile target, Reading reading) throws IOException {
         if (position == endPosition) {
             return;
         }
@@ -21,17 +29,23 @@ public record FileRange(FileSystem files, Path path, long position, long endPosi
             ByteBuffer chunk =
                     ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, endPosition - position));
             for (long at = position; at < endPosition; at += CHUNK_BYTES) {
-                source.read(at, chunk.clear().limit((int) Math.min(CHUNK_BYTES, endPosition - at)));
+                reading.read(
+                        source,
+                        at,
+                        chunk.clear().limit((int) Math.min(CHUNK_BYTES, endPosition - at)));
                 target.write(target.size(), chunk.flip());
             }
         }
     }
 
-    /** Makes the bytes the contents of the file {@code copy}. Durable when it returns. */
+    /**
+     * Makes the bytes the contents of the file {@code copy}, as far as the disk can read them
+     * ({@link BadSectors}). Durable when it returns.
+     */
     public void saveAs(Path copy) throws IOException {
         try (LogFile target = files.open(copy, OpenMode.CREATE)) {
             target.truncate(0);
-            appendTo(target);
+            appendTo(target, BadSectors::read);
             target.force();
         }
         files.syncDirectory(copy.toAbsolutePath().getParent());

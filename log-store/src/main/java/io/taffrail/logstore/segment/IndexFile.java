@@ -93,7 +93,7 @@ record IndexFile(
             Header header = readHeader(file);
             require(header.summary.equals(expected), "it belongs to another state of the segment");
             ByteBuffer slots = ByteBuffer.allocate(header.slotBytes).order(ByteOrder.LITTLE_ENDIAN);
-            file.read(HEADER_BYTES, slots);
+            read(file, HEADER_BYTES, slots);
             slots.flip();
             require(
                     Checksum.of(slots.duplicate()) == header.slotsCrc,
@@ -109,7 +109,7 @@ record IndexFile(
     boolean isTorn() throws IOException {
         try (LogFile file = files.open(path, OpenMode.READ)) {
             ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
-            file.read(0, bytes);
+            BadSectors.read(file, 0, bytes);
             bytes.flip().order(ByteOrder.LITTLE_ENDIAN);
             return bytes.limit() < HEADER_BYTES || endsEarly(bytes) || hasEmptySector(bytes);
         }
@@ -137,7 +137,7 @@ record IndexFile(
 
     private Header readHeader(LogFile file) throws IOException {
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        file.read(0, header);
+        read(file, 0, header);
         require(!header.hasRemaining(), "it is shorter than its header");
         header.flip();
         require(
@@ -154,6 +154,10 @@ record IndexFile(
                 slotBytes >= 0 && file.size() == HEADER_BYTES + (long) slotBytes,
                 "its size is wrong: " + file.size());
         return new Header(summary, slotBytes, header.getInt());
+    }
+
+    private void read(LogFile file, long position, ByteBuffer target) throws IOException {
+        require(BadSectors.read(file, position, target).isEmpty(), "the disk cannot read it");
     }
 
     private void require(boolean holds, String otherwise) throws DamagedFileException {

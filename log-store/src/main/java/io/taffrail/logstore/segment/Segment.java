@@ -429,9 +429,11 @@ public final class Segment {
         abandon();
     }
 
-    /** Deletes the files. {@link #retire} must be called before. */
+    /** Deletes the files that are still there. {@link #retire} must be called before. */
     public void delete() throws IOException {
-        context.files().delete(path);
+        if (context.files().exists(path)) {
+            context.files().delete(path);
+        }
         deleteIndexes(context, baseOffset);
     }
 

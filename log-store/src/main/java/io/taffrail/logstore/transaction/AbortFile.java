@@ -5,6 +5,7 @@ import io.taffrail.logstore.files.Checksum;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
+import io.taffrail.logstore.segment.BadSectors;
 import io.taffrail.logstore.transaction.AbortedRanges.Range;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
@@ -85,7 +86,8 @@ public final class AbortFile {
     private void readHeaders(LogFile file, long endOffset) throws IOException {
         long size = file.size();
         ByteBuffer bytes = allocate(HEADER_BYTES);
-        while (file.read(endPosition, bytes.clear()) == HEADER_BYTES
+        while (BadSectors.read(file, endPosition, bytes.clear()).isEmpty()
+                && !bytes.hasRemaining()
                 && bytes.flip().getInt() == MAGIC) {
             OffsetSpan span = new OffsetSpan(bytes.getLong(), bytes.getLong());
             Header header = new Header(endPosition, span, bytes.getInt(), bytes.getInt());
@@ -128,7 +130,7 @@ public final class AbortFile {
     private Optional<AbortBlock> readBlock(Header header) throws IOException {
         ByteBuffer bytes = allocate(header.ranges * Range.BYTES);
         try (LogFile file = files.open(path, OpenMode.READ)) {
-            file.read(header.position + HEADER_BYTES, bytes);
+            BadSectors.read(file, header.position + HEADER_BYTES, bytes);
         }
         if (bytes.hasRemaining() || Checksum.of(bytes.flip()) != header.crc32c) {
             return Optional.empty();
