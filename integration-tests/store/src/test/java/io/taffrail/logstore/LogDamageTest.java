@@ -135,6 +135,31 @@ class LogDamageTest {
         }
     }
 
+    /** The last round of fsync leaves no claim, but the high watermark shows that it ended. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCommittedLastEntryIsNoTornTail(boolean isShortened) throws IOException {
+        StoredLog stored = new StoredLog(Left.CLOSED);
+        PartitionLog killed = stored.open();
+        killed.appendAsLeader(SampleBatches.batch("committed"), 9);
+        killed.flush();
+        killed.advanceHighWatermark(killed.logEndOffset());
+        killed.noteHighWatermark();
+        killed.abandon();
+        Path last = stored.logFiles().get(stored.logFiles().size() - 1);
+        if (isShortened) {
+            stored.disk.truncateQuietly(last, stored.disk.size(last) - 1);
+        } else {
+            stored.disk.flipBit(last, stored.disk.size(last) - 1, 0);
+        }
+
+        PartitionLog log = stored.open();
+
+        assertThat(log.damage()).extracting(DamagedRange::fromOffset).containsExactly(stored.end());
+        assertThat(log.recoveryReport().bytesCut()).isZero();
+        log.abandon();
+    }
+
     @Test
     void repairsByCuttingAtTheDamage() throws IOException {
         repairDamagedLogs(40, BuildSlice.random());

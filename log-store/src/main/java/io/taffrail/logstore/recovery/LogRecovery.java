@@ -158,6 +158,10 @@ public final class LogRecovery {
                 Math.max(
                         Math.max(checkpoint.recoveryPoint(), checkpoint.logStartOffset()),
                         Math.max(fsyncedEnd.offset(), cleanEndOffset.orElse(0)));
+        if (flush == FlushPolicy.COMMIT) {
+            // The last round of fsync leaves no claim, and neither do the rounds of the journal.
+            knownEndOffset = Math.max(knownEndOffset, fsyncedEnd.highWatermark());
+        }
         endOffset = checkpoint.logStartOffset();
     }
 
@@ -303,7 +307,7 @@ public final class LogRecovery {
                         base,
                         lastEpoch,
                         Math.max(checkpoint.recoveryPoint(), fsyncedEnd.offset()),
-                        tearableOffset());
+                        knownEndOffset);
         if (flush == FlushPolicy.COMMIT && scan.unforcedPosition().isPresent()) {
             writeAgain(scan.path(), scan.unforcedPosition().getAsLong(), scan.readableBytes());
         }
@@ -378,13 +382,6 @@ public final class LogRecovery {
             }
             notes.add("found no room to keep the torn tail");
         }
-    }
-
-    /** Returns the offset from which a power failure may have left holes. */
-    private long tearableOffset() {
-        return flush == FlushPolicy.COMMIT
-                ? Math.max(knownEndOffset, fsyncedEnd.highWatermark())
-                : knownEndOffset;
     }
 
     private void cut(SegmentScan scan, BadTail tail) throws IOException {
