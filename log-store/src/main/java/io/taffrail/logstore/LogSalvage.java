@@ -36,7 +36,7 @@ import java.util.regex.Pattern;
  */
 public final class LogSalvage {
     private static final String REMOVING = ".removing";
-    private static final String REMOVED = ".removed";
+    static final String REMOVED = ".removed";
     private static final Pattern PENDING =
             Pattern.compile("((\\d+)-(\\d+))" + Pattern.quote(REMOVING));
 

@@ -206,7 +206,8 @@ final class LogSegments {
      * @param floor lowest log end that is allowed
      * @param lowerClaims called with the new log end before anything is removed
      */
-    void cut(long offset, long floor, ClaimsLowering lowerClaims) throws IOException {
+    void cut(long offset, long floor, ClaimsLowering lowerClaims, Rescue rescue)
+            throws IOException {
         forceAll();
         int kept = keptBelow(offset);
         Segment last = current.get(kept - 1);
@@ -226,7 +227,7 @@ final class LogSegments {
                                 + floor);
             }
             lowerClaims.lowerTo(newEndOffset);
-            deleteFromTop(kept);
+            deleteFromTop(kept, rescue);
             last.reopen(Depth.WHOLE);
             last.truncateTo(prefix);
         } finally {
@@ -255,6 +256,13 @@ final class LogSegments {
         return kept;
     }
 
+    /** Action on a segment that has left the log, before its files are deleted. */
+    interface Rescue {
+        Rescue NONE = segment -> {};
+
+        void from(Segment segment) throws IOException;
+    }
+
     interface ClaimsLowering {
         void lowerTo(long endOffset) throws IOException;
     }
@@ -264,11 +272,12 @@ final class LogSegments {
      * Durable when it returns. Older snapshots stay: until the checkpoint has the new log start, a
      * restart needs them for the producers of the deleted entries.
      */
-    void deleteAll(long offset, ProducerStates producers) throws IOException {
+    void deleteAll(long offset, ProducerStates producers, Rescue rescue) throws IOException {
         forceAll();
         List<Segment> dropped = current;
-        deleteFromTop(1);
+        deleteFromTop(1, rescue);
         dropped.get(0).retire();
+        rescue.from(dropped.get(0));
         dropped.get(0).delete();
         snapshot(offset).write(producers);
         snapshot(offset).force();
@@ -294,12 +303,13 @@ final class LogSegments {
      * Deletes all but the first {@code kept} segments. Begins with the last one, so that a crash
      * leaves no gap.
      */
-    private void deleteFromTop(int kept) throws IOException {
+    private void deleteFromTop(int kept, Rescue rescue) throws IOException {
         List<Segment> remaining = new ArrayList<>(current);
         while (remaining.size() > kept) {
             Segment dropped = remaining.remove(remaining.size() - 1);
             dropped.retire();
             current = List.copyOf(remaining);
+            rescue.from(dropped);
             dropped.delete();
             context.files().syncDirectory(context.directory());
         }

@@ -93,6 +93,7 @@ public final class PartitionLog implements AutoCloseable {
     private final LeaderEpochs epochs;
     private final LogWriter writer;
     private final AbortIndex aborts;
+    private final KeptEntries kept;
     private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
     private volatile boolean suspicionReported; // and still on disk
     private long checkpointedEndOffset = -1; // log end offset at the last checkpoint
@@ -150,8 +151,10 @@ public final class PartitionLog implements AutoCloseable {
                         environment.journal().isPresent());
         new AbortFiles(context)
                 .truncateTo(recovered.segments(), recovered.producers().transactions());
+        List<Path> names = files.list(directory);
         recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
-        PartitionLog log = new PartitionLog(environment, fence, files, context, config, recovered);
+        PartitionLog log =
+                new PartitionLog(environment, fence, files, context, config, recovered, names);
         log.aborts.update();
         return log;
     }
@@ -162,7 +165,8 @@ public final class PartitionLog implements AutoCloseable {
             PatientFiles files,
             SegmentContext context,
             LogConfig config,
-            RecoveredLog recovered) {
+            RecoveredLog recovered,
+            List<Path> names) {
         this.environment = environment;
         this.fence = fence;
         this.files = files;
@@ -190,6 +194,7 @@ public final class PartitionLog implements AutoCloseable {
                         tail,
                         this::copyToJournal);
         this.aborts = new AbortIndex(this, writer);
+        this.kept = new KeptEntries(this, names);
         this.downtime = Downtime.before(environment.clock().wallMs(), recovered.segments());
         this.slices = new Slices(environment.clock(), this::findsDamage);
         this.forcing = new IoTimer(environment.clock());
@@ -321,6 +326,11 @@ public final class PartitionLog implements AutoCloseable {
      */
     public List<DamagedRange> damage() {
         return guard.damage();
+    }
+
+    /** Returns the entries that repairs have taken out of this log. */
+    public KeptEntries kept() {
+        return kept;
     }
 
     /** Returns the size of all entries. */
@@ -920,6 +930,11 @@ public final class PartitionLog implements AutoCloseable {
      *     {@code reason} allows that, below the high watermark (I6)
      */
     public long truncateTo(long offset, TruncationReason reason) throws IOException {
+        return truncateTo(offset, reason, LogSegments.Rescue.NONE);
+    }
+
+    long truncateTo(long offset, TruncationReason reason, LogSegments.Rescue rescue)
+            throws IOException {
         boolean free = reason == TruncationReason.OUT_OF_ISR_AND_ELR;
         List<DamagedRange> met = new ArrayList<>();
         guard.exclusively(
@@ -935,7 +950,7 @@ public final class PartitionLog implements AutoCloseable {
                                                 floor));
                     }
                     if (offset < logEndOffset() || !damage().isEmpty()) {
-                        shorten(() -> cut(Math.min(offset, logEndOffset()), floor, met));
+                        shorten(() -> cut(Math.min(offset, logEndOffset()), floor, rescue, met));
                     }
                 });
         met.forEach(this::foundDamage);
@@ -968,7 +983,8 @@ public final class PartitionLog implements AutoCloseable {
         }
     }
 
-    private void cut(long offset, long floor, List<DamagedRange> met) throws IOException {
+    private void cut(long offset, long floor, LogSegments.Rescue rescue, List<DamagedRange> met)
+            throws IOException {
         segments.cut(
                 offset,
                 floor,
@@ -976,7 +992,8 @@ public final class PartitionLog implements AutoCloseable {
                     copies.ifPresent(copied -> copied.cutTo(newEndOffset));
                     groupCommit.cutTo(newEndOffset);
                     claims.lowerTo(newEndOffset);
-                });
+                },
+                rescue);
         epochs.truncateFromEnd(logEndOffset());
         epochs.persist();
         writer.restoreProducers(
@@ -999,13 +1016,18 @@ public final class PartitionLog implements AutoCloseable {
      * @throws IllegalArgumentException if the producer state from the leader cannot be read
      */
     public void restartAt(RestartPoint leader) throws IOException {
+        restartAt(leader, LogSegments.Rescue.NONE);
+    }
+
+    void restartAt(RestartPoint leader, LogSegments.Rescue rescue) throws IOException {
         long offset = leader.offset();
         ProducerStates restarted =
                 ProducerSnapshot.decode(leader.producers(), offset, context.maxProducers());
-        guard.exclusively(true, () -> shorten(() -> restartAt(leader, restarted)));
+        guard.exclusively(true, () -> shorten(() -> restartAt(leader, restarted, rescue)));
     }
 
-    private void restartAt(RestartPoint leader, ProducerStates restarted) throws IOException {
+    private void restartAt(RestartPoint leader, ProducerStates restarted, LogSegments.Rescue rescue)
+            throws IOException {
         long offset = leader.offset();
         if (claims.journalKey().isPresent()) {
             segments.forceAll(); // without the key, a power failure would leave holes
@@ -1013,7 +1035,7 @@ public final class PartitionLog implements AutoCloseable {
         }
         claims.lowerTo(logStartOffset());
         groupCommit.cutTo(logStartOffset());
-        segments.deleteAll(offset, restarted);
+        segments.deleteAll(offset, restarted, rescue);
         claims.restartAt(leader); // after a crash from here on, the log is empty and begins there
         segments.beginAt(offset);
         groupCommit.forced(offset);

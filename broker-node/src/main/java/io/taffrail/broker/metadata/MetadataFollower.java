@@ -162,6 +162,9 @@ public final class MetadataFollower implements AutoCloseable {
                             && progress.isStuck(now, cluster.image().version().index(), contact)) {
                         leave("it sends nothing new, and other controllers may be further");
                     } else {
+                        if (synced) {
+                            completeLater(); // work may become due without new metadata
+                        }
                         lookForSilence(watched);
                     }
                 });

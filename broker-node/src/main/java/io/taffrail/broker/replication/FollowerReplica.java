@@ -48,6 +48,9 @@ final class FollowerReplica implements ReplicationTarget {
     private volatile boolean caughtUp; // set under lock
     private boolean contradicted; // guarded by lock
     private OptionalLong badEntryOffset = OptionalLong.empty(); // guarded by lock
+    private volatile long divergedOffset =
+            Long.MAX_VALUE; // kept entries from here on are not the leader's
+    private volatile long unrestorableOffset = -1; // log end that no kept entry continues
     private volatile PartitionEntry entry;
 
     private volatile long subscription = -1;
@@ -147,6 +150,57 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public CompletableFuture<FollowerOpen> open() {
+        return mayRestore()
+                ? CompletableFuture.runAsync(this::restore, environment.blocking())
+                        .thenCompose(restored -> request())
+                : request();
+    }
+
+    /** Returns whether a repair has kept entries that the leader may be unable to send (P19). */
+    private boolean mayRestore() {
+        long end = log.logEndOffset();
+        return !log.kept().isEmpty()
+                && entry.hasDamagedLeader()
+                && end < divergedOffset
+                && end != unrestorableOffset;
+    }
+
+    private void restore() {
+        synchronized (lock) {
+            pause(); // the leader has not compared the log that results
+        }
+        long from = log.logEndOffset();
+        try {
+            if (log.kept().restore(this::appendKept)) {
+                unrestorableOffset = log.logEndOffset();
+            }
+        } catch (IOException e) {
+            LOG.warn("{}: could not restore the entries that its repair has kept", partition(), e);
+        }
+        if (log.logEndOffset() > from) {
+            LOG.warn(
+                    "{}: the leader's log is damaged too, so offsets {} to {} were restored from this replica's former log",
+                    partition(),
+                    from,
+                    log.logEndOffset() - 1);
+        }
+    }
+
+    private boolean appendKept(ByteBuffer entries, long fromOffset) throws IOException {
+        if (!fence.enter()) {
+            return false;
+        }
+        try {
+            synchronized (lock) {
+                return log.appendAsFollower(entries, fromOffset, OptionalInt.empty())
+                        instanceof FollowerAppendResult.Appended;
+            }
+        } finally {
+            fence.exit();
+        }
+    }
+
+    private CompletableFuture<FollowerOpen> request() {
         FollowerOpen open;
         synchronized (lock) {
             state.opening(subscriptions.getAsLong());
@@ -218,6 +272,7 @@ final class FollowerReplica implements ReplicationTarget {
                             free
                                     ? TruncationReason.OUT_OF_ISR_AND_ELR
                                     : TruncationReason.DIVERGENCE);
+            divergedOffset = end;
             LOG.info(
                     "{}: truncated the log from offset {} to {}, where it diverged from the leader"
                             + " of epoch {}",
@@ -286,7 +341,13 @@ final class FollowerReplica implements ReplicationTarget {
             return pause();
         }
         try {
-            log.restartAt(from);
+            if (entry.hasFault(environment.brokerId(), ReplicaFault.CORRUPT)
+                    || !log.kept().isEmpty()) {
+                log.kept().restartAt(from, leaderEpoch);
+                unrestorableOffset = -1;
+            } else {
+                log.restartAt(from);
+            }
             LOG.info(
                     "{}: deleted the log to copy the leader's from offset {}",
                     partition(),

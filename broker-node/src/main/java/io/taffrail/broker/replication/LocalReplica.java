@@ -84,6 +84,14 @@ final class LocalReplica implements LogListener {
         return Optional.ofNullable(unavailable);
     }
 
+    /** Closes the log for good, so that its files can be replaced. */
+    void discardLog(String why) throws IOException {
+        PartitionLog closing = log;
+        unavailable = why;
+        log = null;
+        closing.discard();
+    }
+
     /** Sets the log that replaces a lost or damaged one. */
     void begunAnew(PartitionLog replacement) {
         log = replacement;
@@ -192,7 +200,8 @@ final class LocalReplica implements LogListener {
      * follows and has everything that its leader knows to be committed (P19).
      */
     void caughtUp(int brokerId) {
-        if (!log.damage().isEmpty()) {
+        PartitionLog following = log;
+        if (following == null || !following.damage().isEmpty()) {
             return; // long enough, but still damaged: repair will truncate it
         }
         ReplicaFault recorded =

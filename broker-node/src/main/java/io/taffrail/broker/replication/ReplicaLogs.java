@@ -5,12 +5,14 @@ import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.DataDirectoryException;
 import io.taffrail.logstore.DiskReserve;
+import io.taffrail.logstore.KeptEntries;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogEnvironment;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.TailBuffer;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.recovery.CleanMark;
@@ -141,6 +143,18 @@ public final class ReplicaLogs {
     }
 
     /**
+     * Opens an empty log in the place of one that is not open, and keeps that one's entries (P19).
+     */
+    PartitionLog openEmptied(
+            TopicPartition partition, int leaderEpoch, LogConfig config, LogListener listener)
+            throws IOException {
+        if (files.exists(pathOf(partition))) {
+            KeptEntries.keepAll(new LogFiles(files, pathOf(partition), partition), leaderEpoch);
+        }
+        return open(partition, config, listener, OptionalLong.empty());
+    }
+
+    /**
      * Sets aside the directory of a replica that the metadata no longer places here. It is deleted
      * much later (P4).
      */
@@ -151,10 +165,7 @@ public final class ReplicaLogs {
         }
     }
 
-    /**
-     * Deletes a log that will not be needed again, because its topic was deleted or it is damaged.
-     * Blocks.
-     */
+    /** Deletes the log of a deleted topic. Blocks. */
     void delete(TopicPartition partition) throws IOException {
         Path path = pathOf(partition);
         if (files.exists(path)) {

@@ -10,6 +10,7 @@ import io.taffrail.logstore.segment.DamagedEntryException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -43,7 +44,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
      *
      * @param retention deletes by age and size, and rolls segments by age
      * @param compaction compacts each log with cleanup.policy=compact
-     * @param checkpoint writes recovery points
+     * @param checkpoint writes recovery points, and continues repairs
      */
     public record Intervals(Duration retention, Duration compaction, Duration checkpoint) {}
 
@@ -94,7 +95,14 @@ public final class ReplicaUpkeep implements AutoCloseable {
                         every(
                                 intervals.checkpoint(),
                                 worker,
-                                detached(worker, inWork, (replica, log) -> log.checkpoint())));
+                                () -> {
+                                    worker.execute(
+                                            () ->
+                                                    forEach(
+                                                            inWork,
+                                                            (replica, log) -> log.checkpoint()));
+                                    replicas.tendRepairs();
+                                }));
     }
 
     private static ScheduledFuture<?> every(
@@ -156,11 +164,10 @@ public final class ReplicaUpkeep implements AutoCloseable {
     /** Runs a task for each log. A failure in one log does not affect the others. */
     private void forEach(Set<LocalReplica> taken, Pass pass) {
         for (LocalReplica replica : replicas.all()) {
-            if (replica.log().isPresent()
-                    && !awaitsRepair(replica.log().get())
-                    && taken.add(replica)) {
+            Optional<PartitionLog> log = replica.log();
+            if (log.isPresent() && !awaitsRepair(log.get()) && taken.add(replica)) {
                 try {
-                    pass.run(replica, replica.log().get());
+                    pass.run(replica, log.get());
                 } catch (IOException e) {
                     LOG.debug("{}: maintenance of the log failed", replica.partition(), e);
                 } catch (RuntimeException | Error e) {

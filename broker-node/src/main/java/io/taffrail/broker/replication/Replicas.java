@@ -54,6 +54,9 @@ public final class Replicas {
     private final Set<LocalReplica> unopened = ConcurrentHashMap.newKeySet();
     private volatile boolean unrecorded; // until the data directory says which metadata is applied
 
+    // Filled by the upkeep
+    private final Set<LocalReplica> unrepaired = ConcurrentHashMap.newKeySet();
+
     // Used by the metadata thread only
     private final DiskSteps steps;
     private final Set<LocalReplica> unsettled = new LinkedHashSet<>(); // their role is still due
@@ -274,22 +277,41 @@ public final class Replicas {
     }
 
     /**
-     * Returns whether all of the last image is applied. If not, there were too few file descriptors
-     * or the disk is slow, and {@link #complete} must be called after a while.
+     * Returns whether all of the last image is applied. If not, there were too few file
+     * descriptors, the disk is slow or a repair is due, and {@link #complete} must be called after
+     * a while.
      */
     public boolean isComplete() {
-        return !unrecorded && unsettled.isEmpty() && steps.names().isEmpty();
+        return !unrecorded
+                && unsettled.isEmpty()
+                && unrepaired.isEmpty()
+                && steps.names().isEmpty();
     }
 
     /** Applies the rest of the last image, as far as that is possible now. */
     public void complete() throws IOException {
         MetadataImage image = roles.image();
+        all().stream().filter(unrepaired::contains).forEach(unsettled::add);
+        unrepaired.clear();
         List<PartitionEntry> remaining = new ArrayList<>();
         for (LocalReplica replica : unsettled) {
             TopicPartition partition = replica.partition();
             image.partition(partition.topicId(), partition.partition()).ifPresent(remaining::add);
         }
         apply(remaining, image);
+    }
+
+    /**
+     * Continues the repairs, which no change of the metadata may remind of: one has failed, or a
+     * faulty replica has found more damage. Also releases kept entries. Any thread. Blocks.
+     */
+    void tendRepairs() {
+        for (LocalReplica replica : all()) {
+            if (repair.isPossible(replica)) {
+                unrepaired.add(replica);
+            }
+            repair.releaseKept(replica);
+        }
     }
 
     private LocalReplica begin(PartitionEntry partition, MetadataImage image) {

@@ -12,6 +12,7 @@ import io.taffrail.testsupport.SimulatedDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -321,11 +322,6 @@ class RecoveryScenarioTest {
         script.records(1, ReplicaFault.CORRUPT);
         script.records(2, ReplicaFault.CORRUPT);
         script.isr(1);
-        assertThat(disk.list(script.broker(2).log().directory()))
-                .filteredOn(file -> file.toString().endsWith(".removed"))
-                .map(disk::contents)
-                .containsExactly(before);
-
         script.acceptLoss();
         script.replicate(2);
         script.isr(1, 2);
@@ -333,6 +329,11 @@ class RecoveryScenarioTest {
         script.replicate(2);
         assertThat(next).isCompletedWithValue(Optional.empty());
         assertThat(ScriptInvariants.values(script.broker(2).log())).containsExactly("a", "c", "d");
+        script.broker(2).tendRepairs();
+        assertThat(disk.list(script.broker(2).log().directory()))
+                .filteredOn(file -> file.toString().endsWith(".removed"))
+                .map(disk::contents)
+                .containsExactly(Arrays.copyOfRange(before, before.length / 3, before.length));
 
         damageIsFound(script, 1);
         script.records(1, ReplicaFault.CORRUPT);

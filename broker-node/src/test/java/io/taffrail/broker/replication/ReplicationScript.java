@@ -309,7 +309,11 @@ final class ReplicationScript {
             return Optional.empty();
         }
         OptionalInt epochBefore = following.subscription.epochBefore(from);
-        try (LogSlice slice = (LogSlice) following.subscription.read(from, 1)) {
+        if (!(following.subscription.read(from, 1) instanceof LogSlice slice)) {
+            followings.remove(id); // a leader ends the subscription at its own damage
+            return Optional.empty();
+        }
+        try (slice) {
             following.cursor = slice.nextOffset();
             return Optional.of(
                     new Push(
@@ -334,6 +338,16 @@ final class ReplicationScript {
         for (Optional<Push> push = read(id); push.isPresent(); push = read(id)) {
             assertThat(deliver(id, push.get())).isEqualTo(ReplicationTarget.Next.FOLLOW);
         }
+    }
+
+    /** Opens and delivers, again and again, until the follower's log no longer grows. */
+    void copyAroundDamage(int id) throws IOException {
+        long before;
+        do {
+            before = broker(id).log().logEndOffset();
+            follow(id);
+            push(id);
+        } while (broker(id).log().logEndOffset() != before);
     }
 
     /** Acknowledges what the follower has stored. */

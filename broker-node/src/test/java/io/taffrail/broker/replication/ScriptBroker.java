@@ -269,6 +269,14 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
         return "broker " + id;
     }
 
+    /** Does what the upkeep and the metadata thread do from time to time. */
+    void tendRepairs() throws IOException {
+        replicas.tendRepairs();
+        if (!replicas.isComplete()) {
+            replicas.complete();
+        }
+    }
+
     void tickBusyLeaders() {
         replicas.tickBusyLeaders();
     }

@@ -290,6 +290,10 @@ public final class LogVerifier {
                     || name.endsWith(".compacted")
                     || name.equals("compaction-swap")) {
                 note(name, "left by an unfinished operation; opening the log cleans it up");
+            } else if (name.endsWith(".kept")) {
+                note(
+                        name,
+                        "entries that a repair has taken out; the node deletes the file when the log has them again");
             } else if (name.endsWith(".removed")) {
                 note(
                         name,
