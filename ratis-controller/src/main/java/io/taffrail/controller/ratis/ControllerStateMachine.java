@@ -55,6 +55,7 @@ final class ControllerStateMachine extends BaseStateMachine {
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile ControllerState state = ControllerState.EMPTY;
     private volatile BooleanSupplier excluded = () -> false;
+    private volatile Optional<AppliedIndex> appliedIndex = Optional.empty(); // from its start on
     private boolean begun; // only Ratis's thread that applies entries
 
     /**
@@ -90,6 +91,13 @@ final class ControllerStateMachine extends BaseStateMachine {
                             super.initialize(server, groupId, raftStorage);
                             storage.init(raftStorage);
                             folders.begin(raftStorage.getStorageDir());
+                            appliedIndex =
+                                    Optional.of(
+                                            AppliedIndex.open(
+                                                    raftStorage
+                                                            .getStorageDir()
+                                                            .getRoot()
+                                                            .toPath()));
                             load();
                         },
                         IOException.class);
@@ -204,6 +212,7 @@ final class ControllerStateMachine extends BaseStateMachine {
 
     private void advance(List<MetadataChange> changes, ControllerState after) {
         tellFirst();
+        appliedIndex.ifPresent(file -> file.raise(after.image().version().index()));
         state = after;
         events.applied(changes, after);
     }
@@ -302,6 +311,9 @@ final class ControllerStateMachine extends BaseStateMachine {
             leave();
         }
         folders.close();
+        if (appliedIndex.isPresent()) {
+            appliedIndex.get().close();
+        }
     }
 
     /**

@@ -12,6 +12,7 @@ import io.taffrail.controller.quorum.QuorumEvents;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -63,6 +64,7 @@ public final class RaftStart {
      */
     public RaftMember start(Formation formation, Collection<GroupPeer> known, Optional<RaftTls> tls)
             throws ControllerStartException {
+        requireAppliedEntries(directory.path().resolve(formation.clusterId().toString()));
         ControllerStateMachine machine =
                 new ControllerStateMachine(
                         events, new RaftFolders(disk), () -> writeFormed(formation));
@@ -83,6 +85,26 @@ public final class RaftStart {
             machine.expectClose();
             closeQuietly(server);
             throw refused(e);
+        }
+    }
+
+    /** Refuses a log that has lost its end. Ratis would continue it, and use its indexes again. */
+    private void requireAppliedEntries(Path group) throws ControllerStartException {
+        long applied;
+        long last;
+        try {
+            applied = AppliedIndex.read(group);
+            last = applied < 0 ? applied : StoredState.lastIndex(group);
+        } catch (IOException | IllegalStateException e) {
+            throw refused(e);
+        }
+        if (last < applied) {
+            throw new ControllerStartException(
+                    ("the controllers' log in %s has lost its end: its last entry is %d, but this controller has"
+                                    + " applied entry %d. If other controllers have the state, replace this controller by a newly"
+                                    + " formatted node. Otherwise restore the folder from a backup of this disk, or continue with"
+                                    + " 'taffrail recovery', which finds the topics in the brokers' logs")
+                            .formatted(group, last, applied));
         }
     }
 

@@ -21,6 +21,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServerConfigKeys.Log.CorruptionPolicy;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.LogSegmentPath;
 import org.apache.ratis.server.storage.RaftStorageDirectory;
@@ -71,43 +72,71 @@ public final class StoredState {
         return state.image().version().equals(MetadataVersion.NONE);
     }
 
+    /**
+     * Returns the index of the last entry in a group's log or snapshots, or -1 if there is none.
+     *
+     * @throws IOException or {@link IllegalStateException} if the last segment is damaged
+     */
+    static long lastIndex(Path group) throws IOException {
+        long last =
+                newestSnapshot(group.resolve(SNAPSHOTS))
+                        .map(file -> termIndexOf(file).getIndex())
+                        .orElse(-1L);
+        List<LogSegmentPath> segments = segments(group.resolve(LOG));
+        for (int i = segments.size() - 1; i >= 0; i--) {
+            List<LogEntryProto> entries = entries(segments.get(i));
+            if (!entries.isEmpty()) {
+                return Math.max(last, entries.get(entries.size() - 1).getIndex());
+            }
+        }
+        return last;
+    }
+
+    private static Optional<Path> newestSnapshot(Path folder) throws IOException {
+        return list(folder).stream()
+                .filter(
+                        file ->
+                                SimpleStateMachineStorage.SNAPSHOT_REGEX
+                                        .matcher(file.getFileName().toString())
+                                        .matches())
+                .max(Comparator.comparing(StoredState::termIndexOf));
+    }
+
+    private static TermIndex termIndexOf(Path snapshot) {
+        return SimpleStateMachineStorage.getTermIndexFromSnapshotFile(snapshot.toFile());
+    }
+
+    private static List<LogSegmentPath> segments(Path folder) throws IOException {
+        return list(folder).stream()
+                .map(LogSegmentPath::matchLogSegment)
+                .filter(Objects::nonNull)
+                .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
+                .toList();
+    }
+
+    private static List<LogEntryProto> entries(LogSegmentPath segment) throws IOException {
+        List<LogEntryProto> entries = new ArrayList<>();
+        LogSegment.readSegmentFile(
+                segment.getPath().toFile(),
+                segment.getStartEnd(),
+                SizeInBytes.valueOf(RaftSettings.MAX_ENTRY_BYTES),
+                CorruptionPolicy.EXCEPTION,
+                null,
+                entries::add);
+        return entries;
+    }
+
     private static ControllerState snapshot(Path folder) throws IOException {
-        Optional<Path> newest =
-                list(folder).stream()
-                        .filter(
-                                file ->
-                                        SimpleStateMachineStorage.SNAPSHOT_REGEX
-                                                .matcher(file.getFileName().toString())
-                                                .matches())
-                        .max(
-                                Comparator.comparing(
-                                        file ->
-                                                SimpleStateMachineStorage
-                                                        .getTermIndexFromSnapshotFile(
-                                                                file.toFile())));
+        Optional<Path> newest = newestSnapshot(folder);
         return newest.isPresent()
                 ? SnapshotCodec.decode(SnapshotFile.read(newest.get()))
                 : ControllerState.EMPTY;
     }
 
     private static ControllerState replay(ControllerState from, Path folder) throws IOException {
-        List<LogSegmentPath> segments =
-                list(folder).stream()
-                        .map(LogSegmentPath::matchLogSegment)
-                        .filter(Objects::nonNull)
-                        .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
-                        .toList();
         ControllerState state = from;
-        for (LogSegmentPath segment : segments) {
-            List<LogEntryProto> entries = new ArrayList<>();
-            LogSegment.readSegmentFile(
-                    segment.getPath().toFile(),
-                    segment.getStartEnd(),
-                    SizeInBytes.valueOf(RaftSettings.MAX_ENTRY_BYTES),
-                    CorruptionPolicy.EXCEPTION,
-                    null,
-                    entries::add);
-            for (LogEntryProto entry : entries) {
+        for (LogSegmentPath segment : segments(folder)) {
+            for (LogEntryProto entry : entries(segment)) {
                 long next = isBeforeFirstEntry(state) ? 0 : state.image().version().index() + 1;
                 if (entry.getIndex() > next) {
                     throw new IOException(

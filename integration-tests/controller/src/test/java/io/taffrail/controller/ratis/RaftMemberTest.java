@@ -26,6 +26,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -36,6 +37,8 @@ import org.apache.ratis.util.function.CheckedConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a single member with real Raft on a real disk. */
 @Tag("processes")
@@ -198,6 +201,25 @@ class RaftMemberTest {
             }
         }
         assertThat(refusal(settings)).contains("snapshot", "damaged");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLogThatHasLostItsEndIsRefusedAndNotChanged(boolean withZeros) throws Exception {
+        try (RaftMember member = start()) {
+            for (int i = 0; i < 10; i++) {
+                assertThat(allocate(member).decision().refusal()).isEmpty();
+            }
+        }
+        snapshots().forEach(RaftMemberTest::delete); // a killed member writes none at its end
+        Path segment = group().resolve("current/log_inprogress_0");
+        byte[] whole = Files.readAllBytes(segment);
+        byte[] half = Arrays.copyOf(whole, whole.length / 2);
+        byte[] damaged = withZeros ? Arrays.copyOf(half, whole.length) : half;
+        Files.write(segment, damaged);
+
+        assertThat(refusal()).contains(folder.toString(), "restore");
+        assertThat(segment).hasBinaryContent(damaged);
     }
 
     private static void flip(Path file, int at) throws IOException {
