@@ -242,7 +242,7 @@ final class LocalReplica implements LogListener {
      */
     private static boolean isShortened(PartitionLog log) {
         long end = log.logEndOffset();
-        return (log.recoveryReport().lostJournal() && end == log.recoveryReport().logEndOffset())
+        return (log.recoveryReport().lostItsEnd() && end == log.recoveryReport().logEndOffset())
                 || log.damage().stream().anyMatch(range -> range.endOffset() > end);
     }
 

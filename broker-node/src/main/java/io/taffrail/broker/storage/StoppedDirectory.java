@@ -142,8 +142,7 @@ public final class StoppedDirectory implements Closeable {
         log.segments().forEach(segment -> from.add(segment.baseOffset()));
         from.add(Math.max(0, log.knownDurableEndOffset() - 1));
         boolean damaged =
-                Suspicion.JOURNAL_LOST.isMarked(log.files(), log.directory())
-                        || from.get(0) > start;
+                Suspicion.lossIn(log.files(), log.directory()).isPresent() || from.get(0) > start;
         long end = start;
         int epoch = -1;
         for (int i = from.size() - 1; i >= 0 && epoch < 0; i--) {

@@ -155,8 +155,11 @@ class LogDamageTest {
 
         PartitionLog log = stored.open();
 
-        assertThat(log.damage()).extracting(DamagedRange::fromOffset).containsExactly(stored.end());
-        assertThat(log.recoveryReport().bytesCut()).isZero();
+        assertThat(log.recoveryReport().outcome()).isEqualTo(Outcome.SUSPECT);
+        assertThat(log.recoveryReport().lostItsEnd()).isTrue();
+        assertThat(stored.disk.size(StoredLog.DIRECTORY.resolve("torn-tail")))
+                .isPositive()
+                .isEqualTo(log.recoveryReport().bytesCut());
         log.abandon();
     }
 

@@ -81,6 +81,9 @@ public record LogFiles(FileSystem files, Path directory, TopicPartition partitio
     public long knownDurableEndOffset() throws IOException {
         long claimed =
                 checkpoint().map(c -> Math.max(c.recoveryPoint(), c.highWatermark())).orElse(0L);
-        return Math.max(claimed, FsyncedEnd.read(files, directory).offset());
+        FsyncedEnd fsynced = FsyncedEnd.read(files, directory);
+        // Only a log with flush=commit uses the journal, and its committed records were durable.
+        boolean commits = checkpoint().filter(Checkpoint::dependsOnJournal).isPresent();
+        return Math.max(Math.max(claimed, fsynced.offset()), commits ? fsynced.highWatermark() : 0);
     }
 }

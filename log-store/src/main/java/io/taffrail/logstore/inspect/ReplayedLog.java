@@ -31,8 +31,9 @@ public record ReplayedLog(LogFiles files, Optional<String> doubt) {
             }
         }
         return replayed.doubt.isEmpty()
-                        && Suspicion.JOURNAL_LOST.isMarked(log.files(), log.directory())
-                ? new ReplayedLog(replayed.files, Optional.of(Suspicion.JOURNAL_LOST.meaning()))
+                ? new ReplayedLog(
+                        replayed.files,
+                        Suspicion.lossIn(log.files(), log.directory()).map(Suspicion::meaning))
                 : replayed;
     }
 

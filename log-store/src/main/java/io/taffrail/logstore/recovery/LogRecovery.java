@@ -106,6 +106,7 @@ public final class LogRecovery {
         readClaims(cleanEndOffset);
         checkJournal(notReplayed);
         openSegments(segmentBases());
+        checkCommittedEnd();
         ProducerStates producers =
                 ProducerRecovery.atEnd(context, segments, verified, notes, damage);
         deleteBelowLogStart(producers);
@@ -158,10 +159,6 @@ public final class LogRecovery {
                 Math.max(
                         Math.max(checkpoint.recoveryPoint(), checkpoint.logStartOffset()),
                         Math.max(fsyncedEnd.offset(), cleanEndOffset.orElse(0)));
-        if (flush == FlushPolicy.COMMIT) {
-            // The last round of fsync leaves no claim, and neither do the rounds of the journal.
-            knownEndOffset = Math.max(knownEndOffset, fsyncedEnd.highWatermark());
-        }
         endOffset = checkpoint.logStartOffset();
     }
 
@@ -307,7 +304,7 @@ public final class LogRecovery {
                         base,
                         lastEpoch,
                         Math.max(checkpoint.recoveryPoint(), fsyncedEnd.offset()),
-                        knownEndOffset);
+                        Math.max(knownEndOffset, committedEndOffset()));
         if (flush == FlushPolicy.COMMIT && scan.unforcedPosition().isPresent()) {
             writeAgain(scan.path(), scan.unforcedPosition().getAsLong(), scan.readableBytes());
         }
@@ -332,7 +329,7 @@ public final class LogRecovery {
         if (!tail.runsPastTheEnd()) {
             suspect();
         }
-        if (tail.holdsEntries()) {
+        if (tail.holdsEntries() || endOffset < committedEndOffset()) {
             keep(scan, tail);
         }
         cut(scan, tail);
@@ -381,6 +378,28 @@ public final class LogRecovery {
                 files().delete(copy);
             }
             notes.add("found no room to keep the torn tail");
+        }
+    }
+
+    /**
+     * Returns the offset below which records were committed, and so durable. The last round of
+     * fsync and the rounds of the journal leave no other claim.
+     */
+    private long committedEndOffset() {
+        return flush == FlushPolicy.COMMIT ? fsyncedEnd.highWatermark() : 0;
+    }
+
+    /**
+     * Makes a log suspect that ends below its committed records. It is not damaged, so that the
+     * replica with the most records is elected if all have lost some (P17).
+     */
+    private void checkCommittedEnd() throws IOException {
+        if (damage.isEmpty() && endOffset < committedEndOffset()) {
+            if (ofNode) {
+                Suspicion.END_LOST.mark(files(), context.directory());
+            }
+            marked = true;
+            notes.add(Suspicion.END_LOST.meaning());
         }
     }
 

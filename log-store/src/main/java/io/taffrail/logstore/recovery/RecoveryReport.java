@@ -47,8 +47,10 @@ public record RecoveryReport(
         CORRUPT
     }
 
-    /** Returns whether acknowledged records may have been lost with the journal (P25). */
-    public boolean lostJournal() {
-        return notes.contains(Suspicion.JOURNAL_LOST.meaning());
+    /**
+     * Returns whether durable records may be missing at the end, such as those of a lost journal.
+     */
+    public boolean lostItsEnd() {
+        return Suspicion.ofLosses().stream().map(Suspicion::meaning).anyMatch(notes::contains);
     }
 }

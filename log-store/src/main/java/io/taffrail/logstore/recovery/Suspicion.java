@@ -5,6 +5,8 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * Reasons why a log may lack acknowledged records. Each has an empty file in the log's directory.
@@ -13,6 +15,8 @@ import java.nio.file.Path;
 public enum Suspicion {
     /** The replay of the journal may not have restored all records (P25). */
     JOURNAL_LOST("journal-lost", "records that were only in the journal may be lost"),
+    /** The log ends below the high watermark that it has stored with {@code flush=commit}. */
+    END_LOST("end-lost", "committed records are missing at the end of the log"),
     TAIL_TRUNCATED("tail-truncated", "an earlier start has truncated a torn tail");
 
     private final String fileName;
@@ -26,6 +30,21 @@ public enum Suspicion {
     /** Returns the note in a {@link RecoveryReport}. */
     public String meaning() {
         return meaning;
+    }
+
+    /** Returns the reasons that show a loss of durable bytes. Any power failure can tear a tail. */
+    public static List<Suspicion> ofLosses() {
+        return List.of(JOURNAL_LOST, END_LOST);
+    }
+
+    /** Returns the first of {@link #ofLosses} that a log's directory has. */
+    public static Optional<Suspicion> lossIn(FileSystem files, Path directory) throws IOException {
+        for (Suspicion each : ofLosses()) {
+            if (each.isMarked(files, directory)) {
+                return Optional.of(each);
+            }
+        }
+        return Optional.empty();
     }
 
     /** Creates the file. Durable when it returns. */
