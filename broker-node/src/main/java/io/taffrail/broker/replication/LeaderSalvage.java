@@ -67,7 +67,8 @@ final class LeaderSalvage {
             throws IOException {
         TopicPartition partition = replica.partition();
         if (isMissing(replica)) {
-            reopen(replica, config);
+            replica.begunAnew(
+                    logs.openEmptied(partition, replica.entry().leaderEpoch(), config, replica));
             LOG.warn(
                     "{}: created an empty log, because the replica was elected without one",
                     partition);

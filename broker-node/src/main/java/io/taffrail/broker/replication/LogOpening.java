@@ -40,8 +40,11 @@ final class LogOpening {
                     partition,
                     replica.entry(),
                     replica.entry().replicaOn(environment.brokerId()).orElseThrow())) {
-                LOG.error("{}: the log is lost, because its directory is missing", partition);
-                replica.failed("its directory is missing: the disk was replaced or emptied");
+                LOG.error(
+                        "{}: the log is lost, because its directory is missing or empty",
+                        partition);
+                replica.failed(
+                        "its directory is missing or empty: the disk was replaced or emptied");
                 replica.report(ReplicaFault.LOST);
                 return true;
             }

@@ -97,13 +97,15 @@ public final class ReplicaLogs {
     }
 
     /**
-     * Returns whether the replica was here when this broker last stopped, and its directory is
-     * gone. An empty log in its place would be taken for the complete one (P4).
+     * Returns whether the replica was here when this broker last stopped, and its directory is gone
+     * or has been emptied. An empty log in its place would be taken for the complete one (P4).
      */
     boolean isLost(TopicPartition partition, PartitionEntry entry, ReplicaEntry replica)
             throws IOException {
-        return !files.exists(pathOf(partition))
-                && !directory.restoreStray(partition.directoryName())
+        boolean isThere =
+                files.exists(pathOf(partition))
+                        || directory.restoreStray(partition.directoryName());
+        return !(isThere && LogFiles.isLog(files, pathOf(partition)))
                 && (replica.placedIndex() <= appliedAtStart.index()
                         || StandIn.replacedLastMember(entry, replica));
     }

@@ -5,8 +5,10 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.LogStep;
 import io.taffrail.logstore.inspect.LogWalk;
+import io.taffrail.logstore.inspect.SegmentFile;
 import io.taffrail.logstore.journal.JournalReplay;
 import io.taffrail.logstore.recovery.Suspicion;
+import io.taffrail.logstore.segment.IndexProof;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.cluster.DirectoryId;
@@ -18,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
@@ -107,7 +110,7 @@ public final class StoppedDirectory implements Closeable {
         List<Survivor.Log> logs = new ArrayList<>();
         for (Path directory : files.list(path.resolve(DataDirectory.LOGS))) {
             Optional<TopicPartition> partition = partitionOf(directory);
-            if (partition.isPresent()) {
+            if (partition.isPresent() && LogFiles.isLog(files, directory)) {
                 logs.add(extent(new LogFiles(files, directory, partition.get())));
             }
         }
@@ -142,7 +145,9 @@ public final class StoppedDirectory implements Closeable {
         log.segments().forEach(segment -> from.add(segment.baseOffset()));
         from.add(Math.max(0, log.knownDurableEndOffset() - 1));
         boolean damaged =
-                Suspicion.lossIn(log.files(), log.directory()).isPresent() || from.get(0) > start;
+                Suspicion.lossIn(log.files(), log.directory()).isPresent()
+                        || from.get(0) > start
+                        || hasGap(log);
         long end = start;
         int epoch = -1;
         for (int i = from.size() - 1; i >= 0 && epoch < 0; i--) {
@@ -161,6 +166,36 @@ public final class StoppedDirectory implements Closeable {
         }
         return new Survivor.Log(
                 log.partition(), start, end, epoch, damaged || end < log.knownDurableEndOffset());
+    }
+
+    /** Returns whether a segment is missing or short. Reads only those without a matching index. */
+    private static boolean hasGap(LogFiles log) throws IOException {
+        List<SegmentFile> segments = log.segments();
+        for (int i = 0; i + 1 < segments.size(); i++) {
+            SegmentFile segment = segments.get(i);
+            long next = segments.get(i + 1).baseOffset();
+            OptionalLong indexed =
+                    IndexProof.claimedEndOffset(
+                            log.files(), log.directory(), segment.baseOffset(), segment.bytes());
+            if (indexed.isPresent()
+                    ? indexed.getAsLong() != next
+                    : !hasLastEntry(log, segment, next)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean hasLastEntry(LogFiles log, SegmentFile segment, long endOffset)
+            throws IOException {
+        try (LogWalk walk = new LogWalk(log, endOffset - 1)) {
+            Optional<LogStep> step = walk.next().isPresent() ? walk.next() : Optional.empty();
+            return step.filter(
+                            found ->
+                                    found instanceof LogStep.Entry
+                                            && found.segment().equals(segment))
+                    .isPresent();
+        }
     }
 
     /** Writer of Raft's folder for the recovered cluster. */

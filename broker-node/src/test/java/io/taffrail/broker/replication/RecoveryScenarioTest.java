@@ -16,6 +16,8 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests replicas with damaged, missing or outdated files (P3, P4, P17 to P19, P21, I6, I10). */
 class RecoveryScenarioTest {
@@ -375,15 +377,19 @@ class RecoveryScenarioTest {
     }
 
     /** P4, I10: an empty log would be taken for the complete one. */
-    @Test
-    void p4AReplicaWhoseDirectoryIsGoneIsLostAndMadeAnewOnlyOnceConfirmed() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void p4AReplicaWhoseDirectoryIsGoneIsLostAndMadeAnewOnlyOnceConfirmed(boolean isOnlyEmptied)
+            throws IOException {
         ReplicationScript script = committed("a");
         Path directory = script.broker(2).log().directory();
         script.powerCut(2);
         for (Path file : script.broker(2).disk().list(directory)) {
             script.broker(2).disk().deleteQuietly(file);
         }
-        script.broker(2).disk().deleteQuietly(directory);
+        if (!isOnlyEmptied) {
+            script.broker(2).disk().deleteQuietly(directory);
+        }
         script.start(2);
         assertThat(fault(script, 2)).isEqualTo(ReplicaFault.LOST);
         assertThat(script.broker(2).openLog()).isEmpty();

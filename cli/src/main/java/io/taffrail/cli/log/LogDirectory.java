@@ -72,15 +72,11 @@ final class LogDirectory {
         if (!files.exists(path)) {
             throw new CommandFailedException(path + ": there is no such directory");
         }
-        Optional<TopicPartition> partition = partition();
-        if (partition.isPresent()) {
-            return replayed(partition.get());
-        }
         if (!LogFiles.isLog(files, path)) {
             throw new CommandFailedException(
                     path + ": this is not a log: it has no checkpoint and no segment file");
         }
-        throw unknownIdentity();
+        return replayed(partition().orElseThrow(this::unknownIdentity));
     }
 
     /**

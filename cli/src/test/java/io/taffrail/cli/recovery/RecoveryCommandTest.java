@@ -21,9 +21,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the commands on real data directories. Node 0 and node 1 are controllers and brokers, and
@@ -162,6 +165,38 @@ class RecoveryCommandTest {
         Files.write(log().resolve("0".repeat(20) + ".log"), new byte[0]);
 
         requireDamagedReplica();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void thePlanListsALogThatLacksASegmentInItsMiddle(boolean hasIndexes) throws IOException {
+        byte[] large = ("x".repeat(2000) + "\n").getBytes(UTF_8);
+        for (int i = 0; i < 3; i++) {
+            assertThat(Cli.run(large, "log", "append", log(), "--segment-bytes", "1024").exitCode())
+                    .isZero();
+        }
+        deleteFromLog(name -> !hasIndexes && name.endsWith("index"));
+        assertThat(inspect(0).err()).doesNotContain("may lack");
+
+        deleteFromLog(name -> name.endsWith("04.log"));
+
+        requireDamagedReplica();
+    }
+
+    @Test
+    void anEmptiedDirectoryIsNoLog() throws IOException {
+        deleteFromLog(name -> true);
+
+        assertThat(inspect(0).out()).doesNotContain("orders");
+        assertRefused(Cli.run("log", "cat", log()), "this is not a log");
+    }
+
+    private void deleteFromLog(Predicate<String> names) throws IOException {
+        for (Path file : new NioFileSystem().list(log())) {
+            if (names.test(file.getFileName().toString())) {
+                Files.delete(file);
+            }
+        }
     }
 
     private void requireDamagedReplica() throws IOException {

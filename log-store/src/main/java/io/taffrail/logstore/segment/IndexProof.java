@@ -13,6 +13,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 
 /**
  * Verification of one index file against the entries of its segment, which the caller passes in
@@ -79,6 +80,27 @@ public final class IndexProof {
                         kind);
         proof.read(logBytes);
         return proof;
+    }
+
+    /** Returns the end offset in a segment's index, or empty if it has no index for its size. */
+    public static OptionalLong claimedEndOffset(
+            FileSystem files, Path directory, long baseOffset, long logBytes) throws IOException {
+        Path path = SegmentContext.file(directory, baseOffset, IndexFile.Kind.OFFSET.suffix());
+        try {
+            SegmentSummary summary =
+                    new IndexFile(
+                                    files,
+                                    path,
+                                    IndexFile.Kind.OFFSET,
+                                    timestampType(files, path),
+                                    baseOffset)
+                            .readSummary();
+            return summary.logBytes() == logBytes
+                    ? OptionalLong.of(summary.endOffset())
+                    : OptionalLong.empty();
+        } catch (NoSuchFileException | DamagedFileException e) {
+            return OptionalLong.empty();
+        }
     }
 
     /**
