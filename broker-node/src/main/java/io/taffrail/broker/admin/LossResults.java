@@ -52,7 +52,7 @@ record LossResults(
             }
             PartitionEntry after = PartitionOutcomes.state(outcomes.get(i)).orElseThrow();
             after.leader().ifPresent(result::setLeaderId);
-            if (loss.blocksRepair() && result.hasLeaderId()) {
+            if (loss.blocksRepair() && result.hasLeaderId() && !loss.entry().hasLostAllLogs()) {
                 byLeader.computeIfAbsent(result.getLeaderId(), any -> new ArrayList<>())
                         .add(new Pending(result, after));
             }

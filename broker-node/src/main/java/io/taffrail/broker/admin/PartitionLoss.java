@@ -55,6 +55,9 @@ public record PartitionLoss(String topic, PartitionEntry entry, LossCause cause)
 
     /** Returns the first offset that may be lost, if the metadata has it. */
     OptionalLong fromOffset() {
+        if (entry.hasLostAllLogs()) {
+            return OptionalLong.of(0);
+        }
         return entry.loss()
                 .filter(mark -> !blocksRepair() || mark.cause() != PossibleLoss.Cause.TORN_TAIL)
                 .map(PossibleLoss::fromOffset)

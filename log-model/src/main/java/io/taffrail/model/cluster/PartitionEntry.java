@@ -108,6 +108,11 @@ public record PartitionEntry(
         return isr.isEmpty() && elr.stream().allMatch(id -> hasFault(id, ReplicaFault.SUSPECT));
     }
 
+    /** Returns whether the log of every replica is missing. */
+    public boolean hasLostAllLogs() {
+        return replicas.stream().allMatch(replica -> replica.fault() == ReplicaFault.LOST);
+    }
+
     /** Returns whether the present epoch began because an operator accepted damage. */
     public boolean isInSalvageEpoch() {
         return salvageEpoch > 0 && salvageEpoch == leaderEpoch;

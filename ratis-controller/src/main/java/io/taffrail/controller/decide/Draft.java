@@ -104,7 +104,12 @@ final class Draft {
 
     /** Lets a partition continue without the records that it may have lost. */
     void acceptLoss(TopicEntry topic, PartitionEntry partition) {
-        change(partition, rules(topic).withoutWaiting(), PartitionDraft::acceptLoss);
+        TopicRules rules = rules(topic).withoutWaiting();
+        // Without any log left, the choice of the leader loses nothing more.
+        change(
+                partition,
+                partition.hasLostAllLogs() ? rules.electingUncleanly() : rules,
+                PartitionDraft::acceptLoss);
     }
 
     private void change(PartitionEntry before, TopicRules rules, Consumer<PartitionDraft> edit) {

@@ -174,6 +174,20 @@ class LossTest {
     }
 
     @Test
+    void anOperatorAcceptsThatAllLogsAreLostButNotWhileOneMayReturn() {
+        history.brokers(1, 2).topic(Map.of(), 1, 2);
+        history.fence(2);
+        history.report(1, ReplicaFault.LOST);
+        var unused = accept();
+        assertThat(history.partition().leader()).isEmpty();
+
+        history.report(2, ReplicaFault.LOST);
+        assertThat(accept()).isEmpty();
+        assertThat(history.partition().leader()).hasValue(1);
+        assertThat(history.partition().loss()).isEmpty();
+    }
+
+    @Test
     void aDamagedLeaderGetsOneUncleanEpochToRemoveItsDamage() {
         history.brokers(1).topic(Map.of(), 1).report(1, ReplicaFault.CORRUPT);
         assertThat(accept()).isEmpty();
