@@ -9,6 +9,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.PartitionerType;
+import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.cluster.TopicEntry;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -214,7 +216,7 @@ public final class RecoveryDecision {
             } else if (partition.replicas().size() - logs.size() >= partition.effectiveMinIsr()) {
                 doubtful.add(number);
             }
-            if (logs.values().stream().anyMatch(Survivor.Log::damaged)) {
+            if (logs.keySet().stream().anyMatch(id -> mayLackRecords(known, id, logs))) {
                 damaged.add(number);
             }
         }
@@ -225,6 +227,33 @@ public final class RecoveryDecision {
         note(Kind.NO_REPLICA, topic, empty);
         note(Kind.MAY_LACK_RECORDS, topic, doubtful);
         note(Kind.DAMAGED_REPLICA, topic, damaged);
+    }
+
+    /**
+     * Also asks the metadata, because a log forgets that it is suspect once it has reported that.
+     */
+    private static boolean mayLackRecords(
+            Optional<PartitionEntry> known, int brokerId, Map<Integer, Survivor.Log> logs) {
+        return logs.get(brokerId).damaged()
+                || known.flatMap(each -> each.replicaOn(brokerId))
+                        .filter(replica -> replica.fault().mayLackRecords())
+                        .isPresent();
+    }
+
+    /** Returns the mark of a partition. A loss that waited for an operator still does (I10). */
+    private Optional<PossibleLoss> loss(
+            Optional<PartitionEntry> known, SortedMap<Integer, Survivor.Log> logs) {
+        Optional<PossibleLoss> marked = known.flatMap(PartitionEntry::loss);
+        if (logs.isEmpty()
+                || image.featureLevel() < FeatureLevel.LOSSES
+                || known.filter(PartitionEntry::lacksCompleteReplica).isEmpty()) {
+            return marked;
+        }
+        PossibleLoss waiting =
+                new PossibleLoss(
+                        PossibleLoss.Cause.UNCLEAN_ELECTION,
+                        OptionalLong.of(logs.get(newest(logs).get(0)).endOffset()));
+        return Optional.of(marked.map(waiting::and).orElse(waiting));
     }
 
     private TopicEntry asRequested(TopicEntry known) {
@@ -292,7 +321,7 @@ public final class RecoveryDecision {
                 adding,
                 removing,
                 known.map(PartitionEntry::uncleanEpoch).orElse(0),
-                known.flatMap(PartitionEntry::loss),
+                loss(known, logs),
                 0);
     }
 

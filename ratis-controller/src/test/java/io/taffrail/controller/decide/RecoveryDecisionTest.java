@@ -9,6 +9,7 @@ import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.recovery.RecoveryRequest;
@@ -149,6 +150,23 @@ class RecoveryDecisionTest {
         assertThat(partition().isr()).containsExactly(2);
         assertThat(partition().uncleanEpoch()).as("others keep committed records (I6)").isZero();
         assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void aLossThatNoOperatorHasAcceptedOutlivesTheRecovery() {
+        for (int id = 0; id < 3; id++) {
+            history.register(id);
+        }
+        for (int id = 0; id < 3; id++) {
+            history.report(
+                    id, ReplicaFault.SUSPECT, new Command.SuspectLog(OptionalInt.of(0), 7, true));
+        }
+
+        recover(broker(0, log(0, 7)), broker(1, log(0, 7)), broker(2, log(0, 7)));
+        start(0);
+
+        assertThat(findings()).containsExactly("DAMAGED_REPLICA t [0]");
+        assertThat(partition().loss().orElseThrow().fromOffset()).hasValue(7);
     }
 
     @Test
