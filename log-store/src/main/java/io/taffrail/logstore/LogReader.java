@@ -69,7 +69,7 @@ final class LogReader {
             throws IOException {
         while (true) {
             long logEndOffset = log.logEndOffset();
-            if (fromOffset < firstOffset || fromOffset > logEndOffset) {
+            if (fromOffset < firstOffset) {
                 return new OutOfRange(log.logStartOffset(), logEndOffset);
             }
             long end = Math.min(endOffset, logEndOffset);
@@ -80,6 +80,9 @@ final class LogReader {
                 if (range.fromOffset() > fromOffset) {
                     end = Math.min(end, range.fromOffset());
                 }
+            }
+            if (fromOffset > logEndOffset) { // and not among records that were lost there
+                return new OutOfRange(log.logStartOffset(), logEndOffset);
             }
             Optional<LogReadResult> result = find(fromOffset, end, maxBytes);
             if (result.isPresent()) {

@@ -12,6 +12,7 @@ import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.LogSlice.SliceRevokedException;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.files.DamagedFileException;
+import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -118,20 +119,38 @@ final class LeaderLog implements ReadableLog {
                 .map(
                         offset ->
                                 PartitionEnds.newBuilder()
-                                        .setStableOffset(offset)
-                                        .setHighWatermark(highWatermark.orElse(offset))
+                                        .setStableOffset(withLostEnd(offset))
+                                        .setHighWatermark(withLostEnd(highWatermark.orElse(offset)))
                                         .build());
     }
 
     /** Returns what is visible now, or empty while the high watermark is not known (P13). */
     private Optional<Visibility> visibility() {
         if (committedOnly) {
-            return leader.visibility();
+            return leader.visibility()
+                    .map(
+                            visible ->
+                                    new Visibility(
+                                            withLostEnd(visible.endOffset()), visible.aborted()));
         }
         OptionalLong highWatermark = leader.highWatermark();
         return highWatermark.isPresent()
-                ? Optional.of(Visibility.allBelow(highWatermark.getAsLong()))
+                ? Optional.of(Visibility.allBelow(withLostEnd(highWatermark.getAsLong())))
                 : Optional.empty();
+    }
+
+    /**
+     * Extends an end by the records that the log has lost behind it. So readers meet that damage,
+     * and do not take a part of the partition for all of it.
+     */
+    private long withLostEnd(long endOffset) {
+        long end = endOffset;
+        for (DamagedRange range : leader.damage()) {
+            if (endOffset == leader.logEndOffset()) {
+                end = Math.max(end, range.endOffset());
+            }
+        }
+        return end;
     }
 
     /** Returns what is visible now. That is nothing while the high watermark is not known. */
@@ -165,7 +184,7 @@ final class LeaderLog implements ReadableLog {
                     ? new Start.NotYet()
                     : new Start.Refused(truncated.get());
         }
-        return at.offset() > leader.logEndOffset()
+        return at.offset() > withLostEnd(leader.logEndOffset())
                 ? new Start.Refused(missing(at.offset()))
                 : new Start.At(at.offset());
     }
@@ -180,7 +199,7 @@ final class LeaderLog implements ReadableLog {
         // Without an epoch that old, the log begins after the client's epoch, and the client may
         // still be able to continue from here.
         long endOffset = end.map(OffsetAndEpoch::offset).orElse(leader.logStartOffset());
-        if (at.offset() <= endOffset) {
+        if (at.offset() <= withLostEnd(endOffset)) {
             return Optional.empty();
         }
         LogFailure failure =
@@ -355,8 +374,7 @@ final class LeaderLog implements ReadableLog {
         LogReadResult result =
                 leader.readVerified(offset, visible.endOffset(), COUNTED_BYTES_AT_ONCE);
         if (result instanceof LogReadResult.Damaged damaged && leader.yieldsToSoundReplica()) {
-            throw new DamagedFileException(
-                    Path.of(partition().directoryName()), damaged.damage().toString());
+            throw failure(damaged);
         }
         if (result instanceof LogSlice slice) {
             try (slice) {
@@ -364,6 +382,11 @@ final class LeaderLog implements ReadableLog {
             }
         }
         return Optional.empty();
+    }
+
+    private DamagedFileException failure(LogReadResult.Damaged damaged) {
+        return new DamagedFileException(
+                Path.of(partition().directoryName()), damaged.damage().toString());
     }
 
     /** Read or search that may wait for the disk. */
@@ -401,8 +424,7 @@ final class LeaderLog implements ReadableLog {
         while (from < visible.endOffset()) {
             LogReadResult result = leader.readVerified(from, visible.endOffset(), 1); // one batch
             if (result instanceof LogReadResult.Damaged damaged) {
-                throw new DamagedFileException(
-                        Path.of(partition().directoryName()), damaged.damage().toString());
+                throw failure(damaged);
             }
             if (!(result instanceof LogSlice slice)) {
                 throw new IOException("the log was truncated there");

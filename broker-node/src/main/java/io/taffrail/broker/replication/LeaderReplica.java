@@ -10,6 +10,7 @@ import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RecentEntries;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
@@ -202,6 +203,11 @@ final class LeaderReplica implements PartitionLeader {
     @Override
     public boolean yieldsToSoundReplica() {
         return hasSuccessor && !log.damage().isEmpty();
+    }
+
+    @Override
+    public List<DamagedRange> damage() {
+        return log.damage();
     }
 
     private static boolean hasSuccessor(PartitionEntry partition) {

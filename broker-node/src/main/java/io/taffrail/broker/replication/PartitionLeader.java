@@ -8,6 +8,7 @@ import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.RecentEntries;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
@@ -134,6 +135,11 @@ public interface PartitionLeader {
      */
     default boolean yieldsToSoundReplica() {
         return false;
+    }
+
+    /** Returns the offsets that this log once held and cannot serve. They may lie above its end. */
+    default List<DamagedRange> damage() {
+        return List.of();
     }
 
     /**

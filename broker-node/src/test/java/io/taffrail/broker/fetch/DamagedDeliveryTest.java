@@ -12,6 +12,7 @@ import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.recovery.DamagedRange;
@@ -24,9 +25,12 @@ import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.testsupport.EntryDamage;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -167,6 +171,37 @@ class DamagedDeliveryTest {
                         directory.getParent(), leader.partition(), LogConfig.DEFAULT, 2)) {
             leader = recovered;
             assertReported(1);
+        }
+    }
+
+    @Test
+    void theEndOfAShortenedLogIncludesItsLostRecords() throws IOException {
+        lead();
+        Batches.appendEach(leader, "first", "lost", "lost too");
+        leader.log().close();
+        Path directory = leader.log().directory();
+        Path segment = directory.resolve("00000000000000000000.log");
+        Files.write(
+                segment,
+                Arrays.copyOf(
+                        Files.readAllBytes(segment),
+                        Batches.of(Compression.NONE, "first").entryBytes()));
+
+        try (var recovered =
+                FakePartitionLeader.open(
+                        directory.getParent(), leader.partition(), LogConfig.DEFAULT, 2)) {
+            LeaderLog log = new LeaderLog(new PartitionLookup.Here(recovered), true);
+
+            assertThat(log.visibleEnd()).hasValue(3);
+            assertThat(log.ends().orElseThrow().getHighWatermark()).isEqualTo(3);
+            assertThat(log.startAt(new StartPoint.AtOffset(2, OptionalInt.empty())))
+                    .isEqualTo(new Start.At(2));
+            assertThat(log.findByOffset(2, Runnable::run).join())
+                    .isInstanceOfSatisfying(
+                            ReadableLog.Search.Failed.class,
+                            failed ->
+                                    assertThat(failed.failure().error())
+                                            .isEqualTo(LogError.CORRUPT_LOG));
         }
     }
 

@@ -18,6 +18,7 @@ import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.logstore.producer.ProducerLimit;
+import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
@@ -377,6 +378,11 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     @Override
     public boolean yieldsToSoundReplica() {
         return hasSuccessor && !log.damage().isEmpty();
+    }
+
+    @Override
+    public List<DamagedRange> damage() {
+        return log.damage();
     }
 
     public void addSuccessor() {
