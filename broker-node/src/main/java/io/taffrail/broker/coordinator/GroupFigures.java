@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -50,7 +51,8 @@ public final class GroupFigures {
     public record Lag(String groupId, String topic, int partition, long records) {}
 
     /** Committed offset of a group in a partition. */
-    private record Committed(String groupId, String topic, PartitionId partition, long offset) {}
+    private record Committed(
+            String groupId, String topic, PartitionId partition, long offset, OptionalInt epoch) {}
 
     private record Measured(Committed committed, Lag lag) {}
 
@@ -141,7 +143,8 @@ public final class GroupFigures {
                                 groupId,
                                 topic.get().topic().name(),
                                 claim.getKey(),
-                                claim.getValue().position().offset()));
+                                claim.getValue().position().offset(),
+                                claim.getValue().position().leaderEpoch()));
             }
         }
         return committed;
@@ -164,7 +167,8 @@ public final class GroupFigures {
 
     private CompletableFuture<List<Measured>> largest(
             List<Committed> committed, Function<Committed, Question> next) {
-        Function<Committed, Asked> asked = each -> new Asked(each.offset(), next.apply(each));
+        Function<Committed, Asked> asked =
+                each -> new Asked(each.offset(), each.epoch(), next.apply(each));
         return groupLag.measure(committed.stream().map(asked).toList())
                 .thenApply(backlogs -> largest(committed, asked, backlogs));
     }

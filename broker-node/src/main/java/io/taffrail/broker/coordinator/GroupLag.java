@@ -7,11 +7,13 @@ import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
+import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.Clock;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -24,9 +26,19 @@ final class GroupLag {
     /**
      * Position whose lag is wanted.
      *
+     * @param epoch leader epoch of the position, if it has one
      * @param next question for a place before which the group finds no record
      */
-    record Asked(long committed, Question next) {
+    record Asked(long committed, OptionalInt epoch, Question next) {
+        /**
+         * Returns the same position if it is not above {@code endOffset}, and otherwise that end.
+         */
+        Asked atMost(long endOffset) {
+            return committed <= endOffset
+                    ? this
+                    : new Asked(endOffset, epoch, Question.record(next.partition(), endOffset));
+        }
+
         Question latest() {
             return Question.latest(next.partition());
         }
@@ -46,6 +58,57 @@ final class GroupLag {
 
     /** Completes with the backlogs in the partitions whose leaders answer. Never fails. */
     CompletableFuture<Map<Asked, Backlog>> measure(List<Asked> positions) {
+        return readingFrom(positions)
+                .thenCompose(
+                        starts ->
+                                measureFrom(List.copyOf(starts.values()))
+                                        .thenApply(backlogs -> byPosition(starts, backlogs)));
+    }
+
+    /**
+     * Completes with the places at which the groups will continue. After an unclean election, that
+     * is where the epoch of a position ends, because other records have the later offsets (G9).
+     */
+    private CompletableFuture<Map<Asked, Asked>> readingFrom(List<Asked> positions) {
+        Map<Asked, Asked> starts = new LinkedHashMap<>();
+        Map<Asked, Question> doubted = new LinkedHashMap<>();
+        for (Asked each : positions) {
+            starts.put(each, each);
+            PartitionId partition = each.next().partition();
+            each.epoch().stream()
+                    .filter(epoch -> leaders.mayHaveLost(partition, epoch))
+                    .forEach(epoch -> doubted.put(each, Question.endOfEpoch(partition, epoch)));
+        }
+        return leaders.uncommitted()
+                .ask(List.copyOf(doubted.values()))
+                .thenApply(
+                        ends -> {
+                            doubted.forEach(
+                                    (each, question) -> {
+                                        OffsetResult end = ends.get(question);
+                                        if (end.hasPosition()) {
+                                            starts.put(
+                                                    each,
+                                                    each.atMost(end.getPosition().getOffset()));
+                                        }
+                                    });
+                            return starts;
+                        });
+    }
+
+    private static Map<Asked, Backlog> byPosition(
+            Map<Asked, Asked> starts, Map<Asked, Backlog> byStart) {
+        Map<Asked, Backlog> backlogs = new LinkedHashMap<>();
+        starts.forEach(
+                (position, start) -> {
+                    if (byStart.containsKey(start)) {
+                        backlogs.put(position, byStart.get(start));
+                    }
+                });
+        return backlogs;
+    }
+
+    private CompletableFuture<Map<Asked, Backlog>> measureFrom(List<Asked> positions) {
         List<Question> readable =
                 positions.stream().flatMap(each -> Stream.of(each.latest(), each.next())).toList();
         return leaders.uncommitted()
@@ -105,6 +168,7 @@ final class GroupLag {
                 ? Optional.of(
                         new Asked(
                                 offset,
+                                GroupTranslator.toModel(position.getPosition()).leaderEpoch(),
                                 Question.record(
                                         GroupTranslator.toModel(position).partition(), offset)))
                 : Optional.empty();

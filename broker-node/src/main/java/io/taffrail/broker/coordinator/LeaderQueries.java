@@ -71,6 +71,11 @@ final class LeaderQueries {
             return new Question(partition, OffsetQuery.newBuilder().setTimestampMs(timeMs).build());
         }
 
+        /** Asks where the records of a leader epoch end. */
+        static Question endOfEpoch(PartitionId partition, int epoch) {
+            return new Question(partition, OffsetQuery.newBuilder().setEndOfEpoch(epoch).build());
+        }
+
         /** Asks for the first record at an offset or after it. The leader reads its disk. */
         static Question record(PartitionId partition, long offset) {
             return new Question(partition, OffsetQuery.newBuilder().setOffset(offset).build());
@@ -163,6 +168,14 @@ final class LeaderQueries {
             var unused = answer.thenRun(() -> late.cancel(false));
         }
         return answer;
+    }
+
+    /** Returns whether an unclean election may have removed records of an epoch. */
+    boolean mayHaveLost(PartitionId partition, int epoch) {
+        return cluster.image()
+                .partition(partition.topicId(), partition.partition())
+                .filter(entry -> epoch < entry.uncleanEpoch())
+                .isPresent();
     }
 
     /** Returns queries that see the whole log, also behind open transactions. */

@@ -83,6 +83,7 @@ class LastCopyTest {
         fill("gone", "wait");
         run(0, "group reset billing --topic orders --to 2");
         run(0, "group reset billing --topic orders --to 0");
+        run(0, "consume gone --group readers --until-end");
         Path gone = segmentWith("gone", "first").getParent();
         node.stop();
         damage("orders", "second");
@@ -93,8 +94,8 @@ class LastCopyTest {
         assertThat(run(1, "cluster health"))
                 .contains("2 partitions whose last replica is damaged", "accept-loss --all")
                 .doesNotContain("sends the data again");
-        assertThat(run(1, "cluster accept-loss --topic gone")).contains("elect --unclean");
-        run(0, "cluster elect --unclean --topic gone");
+        assertThat(run(0, "cluster accept-loss --topic gone"))
+                .containsPattern("gone-0 +no complete replica +0 +from 0");
         run(0, "produce gone --message next --timeout 10");
 
         assertThat(run(0, "cluster accept-loss --all --dry-run"))
@@ -110,6 +111,9 @@ class LastCopyTest {
         assertThat(run(0, "consume orders --group billing --until-end"))
                 .contains("third\nnext\n")
                 .doesNotContain("first");
+        assertThat(run(0, "group describe readers -o json").replace(" ", ""))
+                .as("the lag of a position whose offset is used again")
+                .contains("\"lagRecords\":\"1\"");
     }
 
     private void fill(String topic, String recovery) {
