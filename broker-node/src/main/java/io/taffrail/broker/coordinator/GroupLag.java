@@ -6,8 +6,8 @@ import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.api.v1.Position;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
-import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.Clock;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,13 +30,12 @@ final class GroupLag {
      * @param next question for a place before which the group finds no record
      */
     record Asked(long committed, OptionalInt epoch, Question next) {
-        /**
-         * Returns the same position if it is not above {@code endOffset}, and otherwise that end.
-         */
-        Asked atMost(long endOffset) {
-            return committed <= endOffset
-                    ? this
-                    : new Asked(endOffset, epoch, Question.record(next.partition(), endOffset));
+        /** Returns the question for a lower position in the same partition. */
+        Asked from(Position resumed) {
+            return new Asked(
+                    resumed.getOffset(),
+                    epoch,
+                    Question.record(next.partition(), resumed.getOffset()));
         }
 
         Question latest() {
@@ -58,42 +57,51 @@ final class GroupLag {
 
     /** Completes with the backlogs in the partitions whose leaders answer. Never fails. */
     CompletableFuture<Map<Asked, Backlog>> measure(List<Asked> positions) {
-        return readingFrom(positions)
+        return resumePositions(positions)
                 .thenCompose(
-                        starts ->
-                                measureFrom(List.copyOf(starts.values()))
-                                        .thenApply(backlogs -> byPosition(starts, backlogs)));
+                        resumed -> {
+                            Map<Asked, Asked> starts = new LinkedHashMap<>();
+                            positions.forEach(each -> starts.put(each, each));
+                            resumed.forEach((each, start) -> starts.put(each, each.from(start)));
+                            return measureFrom(List.copyOf(starts.values()))
+                                    .thenApply(backlogs -> byPosition(starts, backlogs));
+                        });
     }
 
     /**
-     * Completes with the places at which the groups will continue. After an unclean election, that
-     * is where the epoch of a position ends, because other records have the later offsets (G9).
+     * Completes with the positions that an unclean election has left above the end of their epoch,
+     * and with that end. Groups continue there, because other records have the later offsets (G9).
      */
-    private CompletableFuture<Map<Asked, Asked>> readingFrom(List<Asked> positions) {
-        Map<Asked, Asked> starts = new LinkedHashMap<>();
+    private CompletableFuture<Map<Asked, Position>> resumePositions(List<Asked> positions) {
         Map<Asked, Question> doubted = new LinkedHashMap<>();
         for (Asked each : positions) {
-            starts.put(each, each);
-            PartitionId partition = each.next().partition();
-            each.epoch().stream()
-                    .filter(epoch -> leaders.mayHaveLost(partition, epoch))
-                    .forEach(epoch -> doubted.put(each, Question.endOfEpoch(partition, epoch)));
+            if (isDoubted(each)) {
+                doubted.put(
+                        each,
+                        Question.endOfEpoch(each.next().partition(), each.epoch().getAsInt()));
+            }
         }
         return leaders.uncommitted()
                 .ask(List.copyOf(doubted.values()))
                 .thenApply(
                         ends -> {
+                            Map<Asked, Position> resumed = new LinkedHashMap<>();
                             doubted.forEach(
                                     (each, question) -> {
                                         OffsetResult end = ends.get(question);
-                                        if (end.hasPosition()) {
-                                            starts.put(
-                                                    each,
-                                                    each.atMost(end.getPosition().getOffset()));
+                                        if (end.hasPosition()
+                                                && end.getPosition().getOffset()
+                                                        < each.committed()) {
+                                            resumed.put(each, end.getPosition());
                                         }
                                     });
-                            return starts;
+                            return resumed;
                         });
+    }
+
+    private boolean isDoubted(Asked position) {
+        return position.epoch().isPresent()
+                && leaders.mayHaveLost(position.next().partition(), position.epoch().getAsInt());
     }
 
     private static Map<Asked, Backlog> byPosition(
@@ -154,12 +162,36 @@ final class GroupLag {
 
     /** Completes with the description and the lag of the partitions whose leaders answer. */
     CompletableFuture<DescribeGroupResponse> addTo(DescribeGroupResponse described) {
-        return measure(
-                        described.getPartitionsList().stream()
-                                .flatMap(each -> asked(each.getPosition()).stream())
-                                .toList())
+        return measure(positionsIn(described))
                 .thenCompose(this::withTimes)
                 .thenApply(backlogs -> withLag(described, backlogs));
+    }
+
+    /** Returns whether {@link #addResumePositions} has to ask a leader. */
+    boolean hasDoubts(DescribeGroupResponse described) {
+        return positionsIn(described).stream().anyMatch(this::isDoubted);
+    }
+
+    /** Completes with the description and the places at which its group continues. Never fails. */
+    CompletableFuture<DescribeGroupResponse> addResumePositions(DescribeGroupResponse described) {
+        return resumePositions(positionsIn(described))
+                .thenApply(
+                        resumed -> {
+                            DescribeGroupResponse.Builder response = described.toBuilder();
+                            for (GroupPartition.Builder partition :
+                                    response.getPartitionsBuilderList()) {
+                                asked(partition.getPosition())
+                                        .map(resumed::get)
+                                        .ifPresent(partition::setResumePosition);
+                            }
+                            return response.build();
+                        });
+    }
+
+    private static List<Asked> positionsIn(DescribeGroupResponse described) {
+        return described.getPartitionsList().stream()
+                .flatMap(each -> asked(each.getPosition()).stream())
+                .toList();
     }
 
     private static Optional<Asked> asked(GroupPosition position) {

@@ -31,6 +31,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
 
 /** Methods of GroupService, except Consume. They do not block. */
 final class GroupMethods {
@@ -166,16 +167,23 @@ final class GroupMethods {
                 .thenApply(AskCoordinatorResponse::getDescribe)
                 .thenCompose(
                         page ->
+                                lag.hasDoubts(page)
+                                        ? askingLeaders(page, lag::addResumePositions)
+                                        : CompletableFuture.completedFuture(page))
+                .thenCompose(
+                        page ->
                                 request.getSkipLag()
                                         ? CompletableFuture.completedFuture(page)
-                                        : withLag(page));
+                                        : askingLeaders(page, lag::addTo));
     }
 
-    private CompletableFuture<DescribeGroupResponse> withLag(DescribeGroupResponse page) {
+    private CompletableFuture<DescribeGroupResponse> askingLeaders(
+            DescribeGroupResponse page,
+            Function<DescribeGroupResponse, CompletableFuture<DescribeGroupResponse>> addition) {
         return memory.during(
                 GroupTopic.partitionOf(page.getGroup().getGroupId()),
                 page.getSerializedSize() + RequestSizes.ofLookups(page.getPartitionsCount()),
-                () -> lag.addTo(page));
+                () -> addition.apply(page));
     }
 
     private CompletableFuture<DeleteGroupResponse> delete(DeleteGroupRequest request) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.cluster.Fault.Stage;
 import io.taffrail.node.PlainProducer;
+import io.taffrail.testsupport.EntryDamage;
+import io.taffrail.workload.Deadline;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Order;
@@ -28,6 +30,34 @@ interface FaultTests {
     @Test
     default void aNodeWithAFullDiskLeadsNothing() throws Exception {
         cluster().survive(FaultyCluster.topic("full", PARTITIONS, 2), cluster().fullDisk());
+    }
+
+    /** Each replica finds its damage only when it leads, after the one before it has truncated. */
+    @Test
+    default void replicasThatAreAllDamagedAtDifferentOffsetsRepairEachOther() throws Exception {
+        String topic = cluster().createTopic("damaged", 0);
+        List<String> values = IntStream.range(0, 6).mapToObj(i -> "pay " + i + " EUR").toList();
+        for (String value : values) {
+            cluster().operator().done("produce", topic, "--partition", 0, "--message", value);
+        }
+        for (ClusterNode node : cluster().processes().nodes()) {
+            EntryDamage.VALUE.inNode(node.data(), topic, 1 + node.id());
+        }
+
+        Deadline.await(
+                "all records are readable",
+                () ->
+                        cluster()
+                                .operator()
+                                .run("consume", topic, "--until-end")
+                                .out()
+                                .lines()
+                                .toList()
+                                .equals(values));
+        cluster().operator().awaitHealthy();
+        assertThat(cluster().operator().done("topic", "describe", topic, "-o", "json").out())
+                .as("the leadership has moved, so the records did not come from memory")
+                .containsPattern("\"leaderEpoch\": ?[1-9]");
     }
 
     /**

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.cli.Main;
 import io.taffrail.cli.Streams;
+import io.taffrail.kafka.GatewaySettings;
+import io.taffrail.kafka.KafkaGateway;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.testsupport.Operation;
 import io.taffrail.testsupport.PowerCut;
@@ -16,8 +18,11 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -114,6 +119,24 @@ class LastCopyTest {
         assertThat(run(0, "group describe readers -o json").replace(" ", ""))
                 .as("the lag of a position whose offset is used again")
                 .contains("\"lagRecords\":\"1\"");
+        assertThat(committedThroughGateway("readers", "gone")).isZero();
+    }
+
+    private long committedThroughGateway(String group, String topic) throws Exception {
+        try (KafkaGateway gateway =
+                        KafkaGateway.start(
+                                GatewaySettings.onLoopback(
+                                        List.of(node.api()),
+                                        GatewaySettings.ClusterFiles.NONE,
+                                        0));
+                Admin kafka =
+                        Admin.create(Map.of("bootstrap.servers", gateway.address().toString()))) {
+            return kafka.listConsumerGroupOffsets(group)
+                    .partitionsToOffsetAndMetadata()
+                    .get()
+                    .get(new TopicPartition(topic, 0))
+                    .offset();
+        }
     }
 
     private void fill(String topic, String recovery) {

@@ -64,7 +64,7 @@ public final class Groups {
                             DescribeGroupResponse page =
                                     found.orElse(DescribeGroupResponse.getDefaultInstance());
                             page.getPartitionsList().stream()
-                                    .map(GroupPartition::getPosition)
+                                    .map(Groups::toReadFrom)
                                     .filter(GroupPosition::hasPosition)
                                     .forEach(positions::add);
                             return page.getNextPageToken().isEmpty()
@@ -72,6 +72,18 @@ public final class Groups {
                                     : positionsFrom(
                                             caller, groupId, page.getNextPageToken(), positions);
                         });
+    }
+
+    /**
+     * Lowers a position whose records were lost. librdkafka does not compare a committed position
+     * with the log, so it would skip the records that have those offsets now.
+     */
+    private static GroupPosition toReadFrom(GroupPartition partition) {
+        return partition.hasResumePosition()
+                ? partition.getPosition().toBuilder()
+                        .setPosition(partition.getResumePosition())
+                        .build()
+                : partition.getPosition();
     }
 
     private static CompletableFuture<Optional<DescribeGroupResponse>> page(
