@@ -7,7 +7,10 @@ import io.taffrail.logstore.inspect.LogWalk;
 import io.taffrail.logstore.inspect.SegmentFile;
 import io.taffrail.logstore.recovery.NewerFormatException;
 import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.logstore.transaction.TransactionStates;
+import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.batch.EntryCheck;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,6 +38,8 @@ final class LogHoles {
 
     private final List<Hole> holes = new ArrayList<>();
     private final List<SegmentFile> overlapping = new ArrayList<>();
+    private final TransactionStates transactions = new TransactionStates();
+    private final long logStartOffset;
     private SegmentFile segment;
     private long position; // after the last valid entry
     private long offset;
@@ -42,6 +47,7 @@ final class LogHoles {
     private long timeMs;
 
     private LogHoles(Path directory, long logStartOffset) {
+        this.logStartOffset = logStartOffset;
         offset = logStartOffset;
         // Stands for the first segment, in case that is missing.
         segment =
@@ -73,6 +79,11 @@ final class LogHoles {
         return overlapping;
     }
 
+    /** Returns the transactions that have intact batches and no intact marker, the oldest first. */
+    List<UndecidedShare> withoutMarker() {
+        return transactions.open();
+    }
+
     private void take(LogStep step) throws IOException {
         if (step instanceof LogStep.SegmentBegins) {
             endSegment(step.segment().baseOffset());
@@ -87,6 +98,10 @@ final class LogHoles {
             offset = entry.endOffset();
             epoch = RecordBatchLayout.leaderEpoch(entry.buffer(), entry.at());
             timeMs = RecordBatchLayout.appendTimeMs(entry.buffer(), entry.at());
+            if (offset > logStartOffset && Markers.isOfTransaction(entry.buffer(), entry.at())) {
+                transactions.stored(entry.buffer(), entry.at());
+                transactions.forgetAbortedBelow(Long.MAX_VALUE);
+            }
         } else if (step instanceof LogStep.Damage bytes
                 && bytes.check() == EntryCheck.NEWER_FORMAT) {
             throw new NewerFormatException(segment.path(), bytes.position());

@@ -13,17 +13,23 @@ import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.logstore.segment.FileRange;
 import io.taffrail.logstore.segment.Segment;
+import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Repair of a damaged log that has no other replica (P19). Damaged bytes move to files of their own
@@ -35,6 +41,7 @@ import java.util.regex.Pattern;
  * Not thread-safe.
  */
 public final class LogSalvage {
+    private static final Logger LOG = LoggerFactory.getLogger(LogSalvage.class);
     private static final String REMOVING = ".removing";
     static final String REMOVED = ".removed";
     private static final Pattern PENDING =
@@ -51,10 +58,15 @@ public final class LogSalvage {
 
     private final FileSystem files;
     private final PartitionLog log;
+    private final LogFiles stored;
+    private final LostMarkers lostMarkers;
+    private final Map<Hole, List<ProducedBatch>> markers = new HashMap<>();
 
     private LogSalvage(FileSystem files, PartitionLog log) {
         this.files = files;
         this.log = log;
+        this.stored = new LogFiles(files, log.directory(), log.partition());
+        this.lostMarkers = new LostMarkers(log, stored);
     }
 
     /**
@@ -63,12 +75,12 @@ public final class LogSalvage {
      * Needs room for a copy of one segment. Durable when it returns. Blocks.
      */
     public static List<Loss> run(FileSystem files, PartitionLog log) throws IOException {
+        LogSalvage salvage = new LogSalvage(files, log);
         log.close();
-        return new LogSalvage(files, log).run();
+        return salvage.run();
     }
 
     private List<Loss> run() throws IOException {
-        LogFiles stored = new LogFiles(files, log.directory(), log.partition());
         if (stored.checkpoint().filter(Checkpoint::dependsOnJournal).isPresent()) {
             // A replay would write to the positions that the entries had before.
             throw new IOException(
@@ -81,6 +93,7 @@ public final class LogSalvage {
                         .mapToLong(DamagedRange::endOffset)
                         .reduce(log.logEndOffset(), Math::max);
         LogHoles found = LogHoles.find(stored, endOffset);
+        placeMarkers(found);
         for (SegmentFile segment : found.overlapping()) {
             deleteIndexes(segment);
             files.rename(segment.path(), pending(segment.baseOffset(), segment.baseOffset()));
@@ -98,6 +111,40 @@ public final class LogSalvage {
         return finish();
     }
 
+    /** Gives each lost marker a lost offset behind its batches. */
+    private void placeMarkers(LogHoles found) throws IOException {
+        List<UndecidedShare> shares = new ArrayList<>(found.withoutMarker());
+        // The last batches have the least choice.
+        shares.sort(Comparator.comparingLong(UndecidedShare::lastOffset).reversed());
+        for (UndecidedShare share : shares) {
+            Optional<Hole> place =
+                    found.holes().stream()
+                            .filter(hole -> hole.fromOffset() > share.lastOffset())
+                            .filter(
+                                    hole ->
+                                            markersIn(hole).size()
+                                                    < hole.endOffset() - hole.fromOffset())
+                            .findFirst();
+            if (place.isEmpty()) {
+                continue;
+            }
+            Optional<ProducedBatch> marker = lostMarkers.of(share, stored);
+            if (marker.isPresent()) {
+                markersIn(place.get()).add(marker.get());
+            } else {
+                LOG.warn(
+                        "{}: the marker of the transaction at offsets {} to {} may be lost. Its records are aborted unless its coordinator still knows that it was committed",
+                        log.partition(),
+                        share.firstOffset(),
+                        share.lastOffset());
+            }
+        }
+    }
+
+    private List<ProducedBatch> markersIn(Hole hole) {
+        return markers.computeIfAbsent(hole, none -> new ArrayList<>());
+    }
+
     private void rewrite(SegmentFile segment, List<Hole> holes) throws IOException {
         Path copy = log.directory().resolve(segment.name() + SmallFile.UNFINISHED_SUFFIX);
         try (LogFile target = files.open(copy, OpenMode.CREATE)) {
@@ -106,7 +153,7 @@ public final class LogSalvage {
             for (Hole hole : holes) {
                 range(segment, position, hole.position()).appendTo(target);
                 if (hole.fromOffset() < hole.endOffset()) {
-                    target.write(target.size(), endOfGap(hole));
+                    fill(hole, target);
                 }
                 position = hole.endPosition();
             }
@@ -119,14 +166,24 @@ public final class LogSalvage {
     }
 
     /**
-     * Returns an entry without records, so that the segment and the epoch keep their ends. It has
-     * only the last offset, because a follower whose log ends inside an entry could not append it.
+     * Ends a gap with entries without records, so that the segment and the epoch keep their ends.
+     * Each has one offset, because a follower whose log ends inside an entry could not append it.
      */
-    private ByteBuffer endOfGap(Hole hole) {
-        long offset = hole.endOffset() - 1;
+    private void fill(Hole hole, LogFile target) throws IOException {
+        List<ProducedBatch> batches =
+                markersIn(hole).isEmpty()
+                        ? List.of(ProducedBatch.builder().build())
+                        : markersIn(hole);
+        long offset = hole.endOffset() - batches.size();
+        for (ProducedBatch batch : batches) {
+            target.write(target.size(), entryAt(offset++, batch, hole));
+        }
+    }
+
+    private ByteBuffer entryAt(long offset, ProducedBatch batch, Hole hole) {
         int epoch = Math.max(hole.epochBefore(), log.epochOf(offset).orElse(0));
         ByteBuffer entry = ByteBuffer.allocate(RecordBatchLayout.HEADER_BYTES);
-        ProducedBatch.builder().build().writeHeader(entry);
+        batch.writeHeader(entry);
         RecordBatchLayout.stamp(
                 entry.flip(),
                 0,

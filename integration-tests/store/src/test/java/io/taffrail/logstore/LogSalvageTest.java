@@ -10,7 +10,10 @@ import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.LogVerifier;
 import io.taffrail.logstore.inspect.VerifyReport;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
+import io.taffrail.logstore.transaction.TransactionId;
+import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.WriterIds;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.StopMode;
 import java.io.IOException;
@@ -46,6 +49,28 @@ class LogSalvageTest {
                 position += hit.sizeBytes();
             }
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aDamagedMarkerIsWrittenAgainIfTheLogKnowsTheOutcome(int committed) throws IOException {
+        StoredLog stored = new StoredLog(Left.CLOSED);
+        long writer = WriterIds.of(1, 0, 1);
+        try (PartitionLog log = stored.open()) {
+            log.appendAsLeader(SampleBatches.batch(writer, 0, 0, "first"), 9);
+            log.appendAsLeader(SampleBatches.batch(writer, 0, 1, "second"), 9);
+            log.appendMarker(
+                    new TransactionId(writer, 0),
+                    new ConfirmedShare(committed, stored.end(), 9),
+                    9);
+        }
+        Path last = stored.logFiles().get(stored.logFiles().size() - 1);
+        byte[] intact = stored.disk.contents(last);
+        stored.disk.flipBit(last, intact.length - 8L, 0);
+
+        assertThat(LogSalvage.run(stored.disk, stored.open())).hasSize(1);
+
+        assertThat(stored.disk.contents(last)).isEqualTo(intact);
     }
 
     @Test

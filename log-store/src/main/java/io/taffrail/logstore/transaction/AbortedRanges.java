@@ -55,7 +55,7 @@ public final class AbortedRanges {
     }
 
     /** Source of the ranges that are not in memory. */
-    interface Lookup {
+    public interface Lookup {
         /** Returns at least the ranges that touch {@code offset}. */
         AbortedRanges at(long offset) throws IOException;
     }
@@ -134,7 +134,7 @@ public final class AbortedRanges {
         return new AbortedRanges(ranges, span, lookup);
     }
 
-    AbortedRanges withLookup(Lookup source) {
+    public AbortedRanges withLookup(Lookup source) {
         return new AbortedRanges(ranges, evicted, source);
     }
 
