@@ -336,9 +336,9 @@ public final class DataDirectory implements AutoCloseable {
         if (e instanceof DamagedFileException) {
             return new DataDirectoryException(
                     e.getMessage()
-                            + ". Nothing was changed. Restore the file from a backup, or set"
-                            + " data.dir to an empty directory, which the leaders of this node's"
-                            + " replicas will fill again",
+                            + ". Nothing was changed. Restore the file from a backup. Or, if other nodes have"
+                            + " replicas of all its partitions, set data.dir to an empty directory, which they will fill."
+                            + " Keep this directory otherwise: 'taffrail log cat' still reads its logs",
                     e);
         }
         return new DataDirectoryException(
