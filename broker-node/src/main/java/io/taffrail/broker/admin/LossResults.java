@@ -61,7 +61,25 @@ record LossResults(
                         byLeader.entrySet().stream()
                                 .map(each -> ask(each.getKey(), each.getValue()))
                                 .toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> results.stream().map(AcceptLossResult.Builder::build).toList());
+                .thenApply(all -> results.stream().map(LossResults::withoutRepetition).toList());
+    }
+
+    /**
+     * Drops the start of a loss from the metadata if the leader has named a range that begins
+     * there.
+     */
+    private static AcceptLossResult withoutRepetition(AcceptLossResult.Builder result) {
+        if (result.getRangesCount() > 1
+                && !result.getRanges(0).hasEndOffset()
+                && result.getRangesList().stream()
+                        .skip(1)
+                        .anyMatch(
+                                range ->
+                                        range.getFromOffset()
+                                                == result.getRanges(0).getFromOffset())) {
+            result.removeRanges(0);
+        }
+        return result.build();
     }
 
     private CompletableFuture<Void> ask(int leader, List<Pending> pending) {

@@ -122,6 +122,21 @@ class LastCopyTest {
         assertThat(committedThroughGateway("readers", "gone")).isZero();
     }
 
+    @Test
+    void readersAndTheOperatorLearnWhatAShortenedLogLacks() throws Exception {
+        fill("short", "wait");
+        Path segment = segmentWith("short", "first");
+        node.stop();
+        disk.truncateQuietly(segment, text(segment).indexOf("first") + "first".length());
+        node.start();
+
+        assertThat(run(1, "consume short --until-end")).contains("first\n", "offset 1");
+        assertThat(run(0, "cluster accept-loss --all"))
+                .containsOnlyOnce("short-0  ")
+                .contains("1 to 2");
+        run(0, "consume short --until-end");
+    }
+
     private long committedThroughGateway(String group, String topic) throws Exception {
         try (KafkaGateway gateway =
                         KafkaGateway.start(
