@@ -40,7 +40,7 @@ class DamagedHeaderTest {
                     .as("byte %d", at)
                     .extracting(DamagedRange::fromOffset)
                     .containsExactly(baseOffsetOf(last));
-            assertThat(log.logEndOffset()).isEqualTo(stored.end());
+            assertThat(log.recoveryReport().bytesCut()).isZero();
             log.abandon();
         }
     }

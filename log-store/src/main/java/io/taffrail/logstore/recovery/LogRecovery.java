@@ -303,7 +303,8 @@ public final class LogRecovery {
                         scannedEpochs,
                         base,
                         lastEpoch,
-                        Math.max(checkpoint.recoveryPoint(), fsyncedEnd.offset()),
+                        checkpoint.recoveryPoint(),
+                        fsyncedEnd.offset(),
                         Math.max(knownEndOffset, committedEndOffset()));
         if (flush == FlushPolicy.COMMIT && scan.unforcedPosition().isPresent()) {
             writeAgain(scan.path(), scan.unforcedPosition().getAsLong(), scan.readableBytes());

@@ -15,7 +15,7 @@ import java.util.OptionalInt;
  * @param knownDurableEndOffset offset below which everything was known to be on disk, from the
  *     checkpoint, {@code fsynced-end} or the mark of a clean shutdown
  * @param bytesCut bytes removed from the end of the log, in all files
- * @param bytesScanned bytes read and verified
+ * @param bytesScanned bytes above the recovery point, which were read and verified
  * @param damage ranges that cannot be served; their files are left as they were found
  * @param notes other repairs, for the operator, such as a rebuilt index or a deleted leftover
  */

@@ -74,6 +74,7 @@ final class SegmentScan {
             LeaderEpochs epochs,
             long baseOffset,
             int lastEpoch,
+            long recoveryPoint,
             long fsyncedEndOffset,
             long tearableOffset)
             throws IOException {
@@ -81,7 +82,7 @@ final class SegmentScan {
                 new SegmentScan(
                         context, epochs, baseOffset, lastEpoch, fsyncedEndOffset, tearableOffset);
         try (LogFile file = context.files().open(scan.path, OpenMode.READ)) {
-            scan.scan(file, file.size());
+            scan.scan(file, file.size(), recoveryPoint);
         }
         return scan;
     }
@@ -103,12 +104,12 @@ final class SegmentScan {
         this.lastEpoch = lastEpoch;
     }
 
-    private void scan(LogFile file, long size) throws IOException {
+    private void scan(LogFile file, long size, long recoveryPoint) throws IOException {
         EntryScanner scanner = new EntryScanner(file, context.partition(), Depth.WHOLE, 0, size);
         while (!scanner.atEnd()) {
             EntryCheck check = scanner.next();
             if (check == EntryCheck.VALID && continues(scanner)) {
-                take(scanner);
+                take(scanner, recoveryPoint);
                 continue;
             }
             if (check == EntryCheck.NEWER_FORMAT) {
@@ -172,7 +173,7 @@ final class SegmentScan {
                 && RecordBatchLayout.leaderEpoch(scanner.buffer(), scanner.at()) >= lastEpoch;
     }
 
-    private void take(EntryScanner scanner) {
+    private void take(EntryScanner scanner, long recoveryPoint) {
         // The epoch begins where the entry before it ends. Its own first entry may begin later,
         // because compaction can remove the first entries of an epoch, but never the last one.
         epochs.found(RecordBatchLayout.leaderEpoch(scanner.buffer(), scanner.at()), expectedOffset);
@@ -184,9 +185,11 @@ final class SegmentScan {
                         context.timestampType().maxTimestampMs(scanner.buffer(), scanner.at()));
         expectedOffset = summary.endOffset();
         lastEpoch = summary.lastEpoch();
-        bytesVerified += scanner.nextPosition() - scanner.position();
-        if (unforcedPosition.isEmpty() && expectedOffset > fsyncedEndOffset) {
-            unforcedPosition = OptionalLong.of(scanner.position());
+        if (expectedOffset > recoveryPoint) {
+            bytesVerified += scanner.nextPosition() - scanner.position();
+            if (unforcedPosition.isEmpty() && expectedOffset > fsyncedEndOffset) {
+                unforcedPosition = OptionalLong.of(scanner.position());
+            }
         }
     }
 
@@ -218,6 +221,7 @@ final class SegmentScan {
         return lastEpoch;
     }
 
+    /** Returns the size of the valid entries above the recovery point. */
     long bytesVerified() {
         return bytesVerified;
     }
