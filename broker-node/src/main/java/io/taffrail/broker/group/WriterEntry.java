@@ -46,6 +46,11 @@ public record WriterEntry(
                 : this;
     }
 
+    WriterEntry withCause(String cause) {
+        return new WriterEntry(
+                terms, committedCount, digest, Optional.of(cause), usedTimeMs, unmarked, unknown);
+    }
+
     long unusedMs(Moment now) {
         return now.soundWallMs().orElse(usedTimeMs) - usedTimeMs;
     }

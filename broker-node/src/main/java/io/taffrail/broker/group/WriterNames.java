@@ -5,9 +5,14 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.util.Optional;
+import java.util.Set;
 
 /** Decisions about which process may take the name of a writer (T2). */
 final class WriterNames {
+    /** Causes of a close after which any principal may take the name. All others are aborts. */
+    private static final Set<String> FREEING_CAUSES =
+            Set.of("CLOSED", "OPERATOR", "IDLE", "REPLACED");
+
     private WriterNames() {}
 
     static boolean haveOwners(Draft draft) {
@@ -40,11 +45,33 @@ final class WriterNames {
             return fenced(
                     draft, terms, "another instance has taken the writer's name: stop this one");
         }
-        return holder.isOpen()
+        return isReserved(holder, draft.now())
                         && !mayAlter
                         && Principals.differ(terms.principal(), holder.terms().principal())
                 ? Optional.of(denied(terms))
                 : Optional.empty();
+    }
+
+    /**
+     * Returns whether the holder's program may still want its name. After an abort, the program
+     * opens a writer only at its next commit, so it gets as much time as an idle writer.
+     */
+    private static boolean isReserved(WriterEntry holder, Moment now) {
+        return holder.isOpen()
+                || (wasAborted(holder) && holder.unusedMs(now) <= Writers.IDLE_AFTER_MS);
+    }
+
+    /** Returns whether a writer is closed, and has not freed its name. */
+    private static boolean wasAborted(WriterEntry writer) {
+        return writer.closedCause().filter(cause -> !FREEING_CAUSES.contains(cause)).isPresent();
+    }
+
+    /** Returns whether a close for {@code cause} frees a name that an abort has left reserved. */
+    static boolean frees(String cause, WriterEntry writer) {
+        return FREEING_CAUSES.contains(cause)
+                && wasAborted(writer)
+                && !writer.terms().name().isEmpty()
+                && writer.terms().principal().isPresent();
     }
 
     private static boolean isRepeated(WriterTerms call, WriterTerms holder) {
@@ -81,7 +108,7 @@ final class WriterNames {
         return new Reply.Refused(
                 LogFailure.of(
                                 LogError.ACCESS_DENIED,
-                                "another principal has an open writer with this name in group %s: choose another name, or let an operator close it with 'taffrail transaction abort'"
+                                "another principal has a writer with this name in group %s: choose another name, or let an operator free it with 'taffrail transaction abort'"
                                         .formatted(terms.groupId()))
                         .with("principal", terms.principal().orElseThrow()));
     }

@@ -63,7 +63,12 @@ final class Writers {
     }
 
     static void close(Draft draft, long writerId, String cause) {
-        draft.put(writerId, entry(draft, writerId).closed(cause, draft.now().wallMs()));
+        WriterEntry writer = entry(draft, writerId);
+        draft.put(
+                writerId,
+                WriterNames.frees(cause, writer)
+                        ? writer.withCause(cause)
+                        : writer.closed(cause, draft.now().wallMs()));
     }
 
     /** Closes the writers of a member that was removed, so that readers need not wait for them. */

@@ -209,7 +209,8 @@ public final class TransactionService {
         environment.writes.requireOwn(request.getWriter().getProducerId());
         return ask(
                         request.getWriter(),
-                        WriterRequest.newBuilder().setClose("CLOSED"),
+                        WriterRequest.newBuilder()
+                                .setClose(request.getKeepName() ? "ABORTED" : "CLOSED"),
                         Optional.empty())
                 .thenApply(
                         closed -> {

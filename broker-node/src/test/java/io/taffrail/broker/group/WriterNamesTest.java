@@ -8,6 +8,8 @@ import io.taffrail.model.cluster.FeatureLevel;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Decisions about which process holds a name (T2). */
 class WriterNamesTest {
@@ -89,6 +91,55 @@ class WriterNamesTest {
         assertThat(open(new Event.OpenWriter(3, terms(0, "admin", 0), true))).isEqualTo(3L);
         group.decide(new Event.CloseWriter(GROUP, 3, "OPERATOR"));
         assertThat(open(new Event.OpenWriter(4, terms(0, "other", 88)))).isEqualTo(4L);
+    }
+
+    private Object openAsAnotherPrincipal(long id) {
+        return open(new Event.OpenWriter(id, terms(0, "other", 88)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"ABORTED", "TIMEOUT", "MEMBER_REMOVED", "GRANT_LOST"})
+    void aNameStaysWithItsPrincipalAfterAnAbort(String cause) {
+        open(1, 0, 77);
+        group.decide(new Event.CloseWriter(GROUP, 1, cause));
+        group.failOver();
+
+        assertThat(openAsAnotherPrincipal(2)).isEqualTo(LogError.ACCESS_DENIED);
+        assertThat(open(3, 1, 77)).isEqualTo(3L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"CLOSED", "OPERATOR"})
+    void aProgramOrAnOperatorFreesTheNameOfAnAbortedWriter(String cause) {
+        open(1, 0, 77);
+        group.decide(new Event.CloseWriter(GROUP, 1, "TIMEOUT"));
+        group.decide(new Event.CloseWriter(GROUP, 1, cause));
+        group.decide(new Event.CloseWriter(GROUP, 1, "ABORTED")); // a delayed call
+        group.failOver();
+
+        assertThat(openAsAnotherPrincipal(2)).isEqualTo(2L);
+    }
+
+    @Test
+    void theNameOfAnAbortedWriterExpires() {
+        open(1, 0, 77);
+        group.decide(new Event.CloseWriter(GROUP, 1, "ABORTED"));
+
+        group.wallMs += Writers.IDLE_AFTER_MS - Writers.FORGET_AFTER_MS;
+        assertThat(openAsAnotherPrincipal(2)).isEqualTo(LogError.ACCESS_DENIED);
+        group.wallMs += 2 * Writers.FORGET_AFTER_MS;
+        assertThat(openAsAnotherPrincipal(3)).isEqualTo(3L);
+    }
+
+    @Test
+    void aWriterWithoutAPrincipalKeepsTheCauseOfItsAbort() {
+        group.decide(new Event.OpenWriter(1, new WriterTerms(GROUP, "only", 0, "", 1)));
+        group.decide(new Event.CloseWriter(GROUP, 1, "TIMEOUT"));
+
+        group.decide(new Event.CloseWriter(GROUP, 1, "CLOSED"));
+
+        assertThat(group.state.table().writers().find(1).flatMap(WriterEntry::closedCause))
+                .contains("TIMEOUT");
     }
 
     @Test

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.CloseWriterRequest;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.DescribeWritersRequest;
 import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.OpenWriterRequest;
@@ -158,6 +160,21 @@ class WritersIT {
         assertThatThrownBy(() -> commit(replaced, 1)).hasMessageContaining("REPLACED");
 
         assertThat(storedRecords()).isEqualTo(before);
+    }
+
+    @Test
+    void aCloseThatKeepsTheNameCountsAsAnAbort() {
+        Writer writer = open();
+
+        var unused =
+                stub.closeWriter(
+                        CloseWriterRequest.newBuilder()
+                                .setWriter(writer)
+                                .setKeepName(true)
+                                .build());
+
+        DescribeWritersRequest all = DescribeWritersRequest.newBuilder().setGroupId(name).build();
+        assertThat(stub.describeWriters(all).getWriters(0).getClosedCause()).isEqualTo("ABORTED");
     }
 
     @Test
