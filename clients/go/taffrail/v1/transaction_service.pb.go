@@ -444,6 +444,7 @@ func (*TransactResponse) Descriptor() ([]byte, []int) {
 type CloseWriterRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Writer        *Writer                `protobuf:"bytes,1,opt,name=writer,proto3" json:"writer,omitempty"`
+	KeepName      bool                   `protobuf:"varint,2,opt,name=keep_name,json=keepName,proto3" json:"keep_name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -483,6 +484,13 @@ func (x *CloseWriterRequest) GetWriter() *Writer {
 		return x.Writer
 	}
 	return nil
+}
+
+func (x *CloseWriterRequest) GetKeepName() bool {
+	if x != nil {
+		return x.KeepName
+	}
+	return false
 }
 
 type CloseWriterResponse struct {
@@ -1114,9 +1122,10 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\x05R\tpartition\x12!\n" +
 	"\frecord_count\x18\x04 \x01(\x05R\vrecordCount\"\x12\n" +
-	"\x10TransactResponse\"A\n" +
+	"\x10TransactResponse\"^\n" +
 	"\x12CloseWriterRequest\x12+\n" +
-	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\">\n" +
+	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12\x1b\n" +
+	"\tkeep_name\x18\x02 \x01(\bR\bkeepName\">\n" +
 	"\x13CloseWriterResponse\x12'\n" +
 	"\x0fcommitted_count\x18\x01 \x01(\x05R\x0ecommittedCount\"4\n" +
 	"\x17ListTransactionsRequest\x12\x19\n" +

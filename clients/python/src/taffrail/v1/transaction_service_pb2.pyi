@@ -80,10 +80,12 @@ class TransactResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class CloseWriterRequest(_message.Message):
-    __slots__ = ("writer",)
+    __slots__ = ("writer", "keep_name")
     WRITER_FIELD_NUMBER: _ClassVar[int]
+    KEEP_NAME_FIELD_NUMBER: _ClassVar[int]
     writer: Writer
-    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ...) -> None: ...
+    keep_name: bool
+    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ..., keep_name: bool = ...) -> None: ...
 
 class CloseWriterResponse(_message.Message):
     __slots__ = ("committed_count",)
