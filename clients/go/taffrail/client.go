@@ -21,7 +21,7 @@ type Client struct {
 	connection *connection
 	producer   *producer
 	logger     *slog.Logger
-	writers    sync.Map // the keys are the open writers, as *pb.Writer
+	writers    sync.Map // the keys are the writers that are open or have a name, as *pb.Writer
 
 	mu            sync.Mutex
 	subscriptions map[*subscription]bool // nil once the client is closed

@@ -26,6 +26,7 @@ type coordinator struct {
 	mu       sync.Mutex
 	replaced []int64
 	peers    []string
+	keptName []bool
 }
 
 func (c *coordinator) OpenWriter(_ context.Context, r *pb.OpenWriterRequest) (*pb.OpenWriterResponse, error) {
@@ -43,18 +44,25 @@ func (c *coordinator) Transact(ctx context.Context, _ *pb.TransactRequest) (*pb.
 	return &pb.TransactResponse{}, c.transactError
 }
 
-func (c *coordinator) CloseWriter(context.Context, *pb.CloseWriterRequest) (*pb.CloseWriterResponse, error) {
+func (c *coordinator) CloseWriter(_ context.Context, r *pb.CloseWriterRequest) (*pb.CloseWriterResponse, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.keptName = append(c.keptName, r.GetKeepName())
 	return &pb.CloseWriterResponse{CommittedCount: c.committed}, c.closeError
 }
 
 func (c *coordinator) producer(t *testing.T) *TransactionalProducer {
+	return c.client(t).NewTransactionalProducer("g", TransactionOptions{})
+}
+
+func (c *coordinator) client(t *testing.T) *Client {
 	listener, server := must(net.Listen("tcp", "127.0.0.1:0")), grpc.NewServer()
 	pb.RegisterTransactionServiceServer(server, c)
 	go server.Serve(listener)
 	t.Cleanup(server.Stop)
 	connection := must(newConnection([]string{listener.Addr().String()}, Credentials{}, time.Second))
 	t.Cleanup(connection.close)
-	return (&Client{connection: connection}).NewTransactionalProducer("g", TransactionOptions{})
+	return &Client{connection: connection}
 }
 
 func sendOne(tx *Transaction) error { return tx.Send("t", Record{}) }
@@ -83,6 +91,20 @@ func TestClosingTheWriterDecidesAnUnknownOutcome(t *testing.T) {
 				t.Errorf("the writers replaced %v", c.replaced)
 			}
 		})
+	}
+}
+
+func TestAProducerKeepsItsNameUntilItIsClosed(t *testing.T) {
+	c := &coordinator{transactError: statusOf("UNKNOWN_TOPIC", "NOT_FOUND", false).Err()}
+	producer := c.client(t).NewTransactionalProducer("g", TransactionOptions{Name: "only"})
+	if err := producer.Transact(t.Context(), sendOne); Reason(err) != "UNKNOWN_TOPIC" {
+		t.Errorf("got %#v", err)
+	}
+	must(0, producer.Close(t.Context()))
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !slices.Equal(c.keptName, []bool{true, false}) {
+		t.Errorf("the calls of CloseWriter had keep_name %v", c.keptName)
 	}
 }
 

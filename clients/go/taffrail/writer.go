@@ -21,6 +21,7 @@ type transactionWriter struct {
 	client *Client
 	terms  *pb.OpenWriterRequest
 	open   *pb.Writer // nil until the next commit needs it
+	holder *pb.Writer // has the name, even after an abort
 	number int32
 	closed bool
 }
@@ -65,7 +66,7 @@ func (w *transactionWriter) commit(ctx context.Context, memberID string, request
 		w.forget()
 		return notCommitted(err)
 	}
-	switch committed, unanswered := w.drop(ctx); {
+	switch committed, unanswered := w.drop(ctx, true); {
 	case unanswered != nil:
 		return err.withOutcome(true)
 	case committed > request.GetNumber():
@@ -89,19 +90,25 @@ func (w *transactionWriter) ensureOpen(ctx context.Context, memberID string) *Er
 		if err == nil {
 			w.open, w.number, w.terms.Replaces = response.GetWriter(), 0, response.GetWriter().GetProducerId()
 			w.client.writers.Store(w.open, nil)
+			if w.terms.GetName() != "" {
+				w.client.writers.Delete(w.holder)
+				w.holder = w.open
+			}
 		}
 		return err
 	})
 }
 
 func (w *transactionWriter) forget() {
-	w.client.writers.Delete(w.open)
+	if w.holder == nil {
+		w.client.writers.Delete(w.open)
+	}
 	w.open = nil
 }
 
 // drop closes the open writer, and returns the number of its committed transactions.
-func (w *transactionWriter) drop(ctx context.Context) (committed int32, _ *Error) {
-	request := &pb.CloseWriterRequest{Writer: w.open}
+func (w *transactionWriter) drop(ctx context.Context, keepName bool) (committed int32, _ *Error) {
+	request := &pb.CloseWriterRequest{Writer: w.open, KeepName: keepName}
 	w.forget()
 	err := w.call(ctx, func(ctx context.Context, stub pb.TransactionServiceClient) error {
 		response, err := stub.CloseWriter(ctx, request)
@@ -112,10 +119,15 @@ func (w *transactionWriter) drop(ctx context.Context) (committed int32, _ *Error
 }
 
 func (w *transactionWriter) close(ctx context.Context) error {
-	if w.closed = true; w.open == nil {
+	holder := w.holder
+	w.closed, w.holder = true, nil
+	if w.open == nil {
+		if holder != nil {
+			(&transactionWriter{client: w.client, open: holder}).closeBriefly(ctx)
+		}
 		return nil
 	}
-	if _, err := w.drop(ctx); err != nil && err.Reason != "UNKNOWN_PRODUCER" && err.Reason != "CLIENT_CLOSED" {
+	if _, err := w.drop(ctx, false); err != nil && err.Reason != "UNKNOWN_PRODUCER" && err.Reason != "CLIENT_CLOSED" {
 		return err
 	}
 	return nil

@@ -17,6 +17,8 @@ const CLOSE_MS = 3_000; // the cluster closes an unused writer by itself later
 export class Writer {
   /** Undefined until the next commit needs it. */
   #open?: Identity;
+  /** Writer that has the name, even after an abort. */
+  #holder?: Identity;
   #number = 0;
   #replaces = 0n;
   #memberId = "";
@@ -27,7 +29,7 @@ export class Writer {
     private readonly connection: Connection,
     private readonly groupId: string,
     private readonly options: TransactionOptions,
-    /** Open writers of the client. */
+    /** Writers of the client that are open or have a name. */
     private readonly registry: Set<Writer> = new Set(),
   ) {
     const { timeoutMs = 0 } = options;
@@ -65,12 +67,13 @@ export class Writer {
     const { writer } = await this.connection.callOften(openWriter, { ...request, instanceId });
     [this.#open, this.#number, this.#replaces] = [writer, 0, writer?.producerId ?? 0n];
     this.#memberId = memberId;
+    if (name) this.#holder = writer;
     this.registry.add(this);
   }
 
   #forget(): void {
     this.#open = undefined;
-    this.registry.delete(this);
+    if (!this.#holder) this.registry.delete(this);
   }
 
   /** Resolves if the transaction is committed despite the error. */
@@ -83,22 +86,23 @@ export class Writer {
       this.#forget(); // forgotten before the first attempt
       throw notCommitted(error);
     }
-    const committed = await this.#drop().catch(() => undefined);
+    const committed = await this.#drop(true).catch(() => undefined);
     if (committed === undefined) throw withOutcome(error, true);
     if (committed <= number) throw notCommitted(error);
   }
 
   /** Closes the open writer, and resolves with the number of its committed transactions. */
-  async #drop(): Promise<number> {
+  async #drop(keepName: boolean): Promise<number> {
     const writer = this.#open;
+    if (!keepName) this.#holder = undefined;
     this.#forget();
-    return (await this.connection.callOften(closeWriter, { writer })).committedCount;
+    return (await this.connection.callOften(closeWriter, { writer, keepName })).committedCount;
   }
 
   async close(): Promise<void> {
     this.#closed = true;
     try {
-      if (this.#open) await this.#drop();
+      await (this.#open ? this.#drop(false) : Writer.closeBriefly([this]));
     } catch (error) {
       if (!["UNKNOWN_PRODUCER", "CLIENT_CLOSED"].includes(asFailure(error).reason)) throw error;
     }
@@ -108,8 +112,9 @@ export class Writer {
   static async closeBriefly(writers: Iterable<Writer>): Promise<void> {
     const deadline = performance.now() + CLOSE_MS;
     for (const each of writers) {
-      const [writer, leftMs] = [each.#open, deadline - performance.now()];
+      const [writer, leftMs] = [each.#open ?? each.#holder, deadline - performance.now()];
       each.#closed = true;
+      each.#holder = undefined;
       if (writer && leftMs > 0)
         await each.connection.callOften(closeWriter, { writer }, leftMs).catch(() => {});
       each.registry.delete(each);

@@ -62,6 +62,26 @@ test("a refused record fails its transaction", async () => {
   assert.deepEqual(replaced, []);
 });
 
+test("a producer keeps its name until it is closed", async () => {
+  const closings = [];
+  const answers = {
+    OpenWriter: () => ({ writer: { producerId: -1n } }),
+    Transact: () => Promise.reject(unavailable),
+    CloseWriter: ({ writer, keepName = false }) => {
+      closings.push([writer.producerId, keepName]);
+      return { committedCount: 0 };
+    },
+  };
+  const connection = { callOften: async (method, request) => answers[method.name](request) };
+  const producer = new TransactionalProducer(new Writer(connection, "g", { name: "only" }));
+  await assert.rejects(producer.transaction(sendOne), { reason: "TRANSACTION_ABORTED" });
+  await producer.close();
+  assert.deepEqual(closings, [
+    [-1n, true],
+    [-1n, false],
+  ]);
+});
+
 test("a closed producer refuses transactions", async () => {
   const { producer } = producerWith();
   await producer.close();

@@ -62,6 +62,17 @@ class OutcomeTest(unittest.TestCase):
         self.assertNotEqual(0, first.instance_id)
         self.assertEqual(first.instance_id, last.instance_id)
 
+    def test_a_producer_keeps_its_name_until_it_is_closed(self) -> None:
+        closed = api.CloseWriterResponse()
+        connection = ScriptedConnection(SILENCE, closed, closed)
+        registry: set[Writer] = set()
+        self.writer = Writer(connection, api.OpenWriterRequest(name="n"), None, registry)
+        self.commit()
+        for writer in list(registry):
+            run(writer.close())
+        closings = [(each.writer.producer_id, each.keep_name) for each in connection.requests[2:]]
+        self.assertEqual(([(-7, True), (-7, False)], set()), (closings, registry))
+
     def test_a_forgotten_writer_is_replaced(self):
         forgotten = TaffrailError("unknown", "FAILED_PRECONDITION", "UNKNOWN_PRODUCER")
         opened = api.OpenWriterResponse(writer={"producer_id": -8})

@@ -73,6 +73,7 @@ class Writer:
         self._registry = registry
         self._lock = threading.Lock()  # held during calls, because each number is for one request
         self._writer: api.Writer | None = None
+        self._holder: api.Writer | None = None  # has the name, even after an abort
         self._number = 0
 
     def fence(self) -> Steps[None]:
@@ -106,7 +107,7 @@ class Writer:
             self._source.rewind()
 
     def close(self) -> Steps[None]:
-        """Closes the present writer. A later transaction opens another."""
+        """Closes the present writer, and frees its name. A later transaction opens another."""
         if Process.forks == self._connection.forks:
             yield from result_of(in_thread(self._close))
 
@@ -148,13 +149,15 @@ class Writer:
         self._terms.member_id = member_id
         writer: api.Writer = self._call(self._terms).writer
         self._writer, self._number, self._terms.replaces = writer, 0, writer.producer_id
+        self._holder = writer if self._terms.name else None
         self._registry.add(self)
         return writer
 
     def _drop(self) -> None:
         self._writer = None
         self._line.close()
-        self._registry.discard(self)
+        if not self._holder:
+            self._registry.discard(self)
 
     def _settle(self, request: api.TransactRequest, error: TaffrailError) -> None:
         """Returns if the transaction is committed despite the error. Otherwise, raises."""
@@ -163,7 +166,7 @@ class Writer:
         if error.reason == "UNKNOWN_PRODUCER" and not error.maybe_stored:  # it was idle for long
             raise _not_committed(error) from None
         try:
-            closed = self._call(api.CloseWriterRequest(writer=request.writer))
+            closed = self._call(api.CloseWriterRequest(writer=request.writer, keep_name=True))
         except TaffrailError:
             raise _errors.with_outcome(error, True) from None
         if closed.committed_count <= request.number:
@@ -171,7 +174,7 @@ class Writer:
 
     def _close(self) -> None:
         with self._lock, contextlib.suppress(TaffrailError):
-            writer = self._writer
+            writer, self._holder = self._writer or self._holder, None
             self._drop()
             if writer:
                 self._call(api.CloseWriterRequest(writer=writer), _CLOSE_SECONDS)

@@ -39,6 +39,7 @@ class TransactionOutcomeTest {
     private final StatusRuntimeException lostAnswer = Status.UNAVAILABLE.asRuntimeException();
 
     private final Queue<StatusRuntimeException> attempts = new ConcurrentLinkedQueue<>();
+    private final Queue<CloseWriterRequest> closings = new ConcurrentLinkedQueue<>();
     private volatile OptionalInt committedCount =
             OptionalInt.of(0); // empty if the writer is forgotten
     private Server server;
@@ -119,6 +120,22 @@ class TransactionOutcomeTest {
         assertThat(failure.maybeStored()).isTrue();
     }
 
+    @Test
+    void aProducerKeepsItsNameUntilItIsClosed() {
+        attempts.add(refusal(LogError.ACCESS_DENIED));
+        try (TransactionalProducer producer =
+                client.newTransactionalProducer(
+                        "g", TransactionSettings.defaults().withName("only"))) {
+            producer.send(ProducerRecord.of("t", "v"));
+            assertThat(catchThrowableOfType(TaffrailException.class, producer::commit)).isNotNull();
+            producer.abort();
+        }
+
+        assertThat(closings)
+                .map(CloseWriterRequest::getKeepName)
+                .containsExactly(true, true, false);
+    }
+
     private final class FakeTransactions extends TransactionServiceGrpc.TransactionServiceImplBase {
         @Override
         public void openWriter(
@@ -135,6 +152,7 @@ class TransactionOutcomeTest {
         @Override
         public void closeWriter(
                 CloseWriterRequest request, StreamObserver<CloseWriterResponse> answer) {
+            closings.add(request);
             if (committedCount.isEmpty()) {
                 answer.onError(refusal(LogError.UNKNOWN_PRODUCER));
                 return;

@@ -29,7 +29,7 @@ public final class ReopeningProducer implements TransactionalProducer {
      */
     private Optional<TaffrailException> failure = Optional.empty();
 
-    private long lastWriterId;
+    private WriterCalls lastWriter; // null until the first one is open
     private String memberId = ""; // with which the session was opened
     private boolean closed;
 
@@ -74,7 +74,7 @@ public final class ReopeningProducer implements TransactionalProducer {
     @Override
     public synchronized CompletableFuture<Void> commitAsync() {
         requireOpen();
-        boolean lacksName = !settings.name().isEmpty() && lastWriterId == 0;
+        boolean lacksName = !settings.name().isEmpty() && lastWriter == null;
         if (session == null
                 && !lacksName
                 && failure.isEmpty()
@@ -115,29 +115,34 @@ public final class ReopeningProducer implements TransactionalProducer {
                         .setGroupId(groupId)
                         .setName(settings.name())
                         .setInstanceId(instanceId)
-                        .setReplaces(lastWriterId)
+                        .setReplaces(lastWriter == null ? 0 : lastWriter.id())
                         .setMemberId(member)
                         .setTimeoutMs((int) settings.timeout().toMillis())
                         .build();
-        WriterCalls writer = WriterCalls.open(connection, request);
-        lastWriterId = writer.id();
+        lastWriter = WriterCalls.open(connection, request);
         memberId = member;
-        session = new WriterSession(writer, connection, settings.sending());
+        session = new WriterSession(lastWriter, connection, settings.sending());
     }
 
     @Override
     public synchronized void abort() {
         requireOpen();
-        endSession();
+        if (endSession()) {
+            // If the cluster does not answer, the next writer or the timeout closes this one.
+            WriterSession.awaitQuietly(lastWriter.abort());
+        }
         input.ifPresent(TransactionInput::rewind);
     }
 
-    private void endSession() {
+    /** Returns whether there was a session. */
+    private boolean endSession() {
         failure = Optional.empty();
-        if (session != null) {
-            session.close();
-            session = null;
+        if (session == null) {
+            return false;
         }
+        session.end();
+        session = null;
+        return true;
     }
 
     private void requireOpen() {
@@ -150,7 +155,10 @@ public final class ReopeningProducer implements TransactionalProducer {
     public synchronized void close() {
         if (!closed) {
             closed = true;
-            endSession();
+            boolean holdsName = lastWriter != null && !settings.name().isEmpty();
+            if (endSession() || holdsName) {
+                WriterSession.awaitQuietly(lastWriter.close());
+            }
             input.ifPresent(TransactionInput::detach);
             onClose.run();
         }

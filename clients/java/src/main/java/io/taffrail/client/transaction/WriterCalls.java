@@ -79,7 +79,7 @@ final class WriterCalls {
         if (why.is(LogError.TRANSACTION_ABORTED) || wasForgottenBefore) {
             return CompletableFuture.failedFuture(notCommitted(why));
         }
-        return close().handle(
+        return abort().handle(
                         (committedCount, unanswered) -> {
                             if (unanswered != null) {
                                 throw why.withMaybeStored();
@@ -91,12 +91,24 @@ final class WriterCalls {
                         });
     }
 
-    /** Completes with the number of committed transactions. */
+    /**
+     * Closes the writer, and keeps its name for the next one. Completes with the number of
+     * committed transactions.
+     */
+    CompletableFuture<Integer> abort() {
+        return close(CloseWriterRequest.newBuilder().setKeepName(true));
+    }
+
+    /** Closes the writer and frees its name, also after an abort. */
     CompletableFuture<Integer> close() {
+        return close(CloseWriterRequest.newBuilder());
+    }
+
+    private CompletableFuture<Integer> close(CloseWriterRequest.Builder request) {
         return UnaryCall.ask(
                         connection,
                         TransactionServiceGrpc.getCloseWriterMethod(),
-                        CloseWriterRequest.newBuilder().setWriter(writer).build(),
+                        request.setWriter(writer).build(),
                         true,
                         "cannot close a writer")
                 .thenApply(CloseWriterResponse::getCommittedCount);

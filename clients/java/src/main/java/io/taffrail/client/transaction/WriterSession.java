@@ -97,19 +97,15 @@ final class WriterSession {
         return lastCommit.copy();
     }
 
-    /**
-     * Waits for the commits in progress, and closes the writer. If the cluster does not answer, the
-     * next writer or the timeout closes it.
-     */
-    void close() {
+    /** Waits for the commits in progress, and discards the rest. The caller closes the writer. */
+    void end() {
         awaitQuietly(lastCommit);
         if (streams != null) {
             streams.discard();
         }
-        awaitQuietly(writer.close());
     }
 
-    private static void awaitQuietly(CompletableFuture<?> step) {
+    static void awaitQuietly(CompletableFuture<?> step) {
         step.handle((result, thrown) -> null).join();
     }
 }
