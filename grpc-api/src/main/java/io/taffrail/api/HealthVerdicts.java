@@ -23,8 +23,11 @@ public final class HealthVerdicts {
                     + " itself when its disk answers";
 
     private final HealthVerdict.Builder found = HealthVerdict.newBuilder();
+    private final boolean allHaveLeaders;
 
-    private HealthVerdicts() {}
+    private HealthVerdicts(boolean allHaveLeaders) {
+        this.allHaveLeaders = allHaveLeaders;
+    }
 
     /**
      * Returns the verdict.
@@ -32,7 +35,8 @@ public final class HealthVerdicts {
      * @param quorum the default instance if the active controller cannot be reached
      */
     public static HealthVerdict of(DescribeClusterResponse cluster, DescribeQuorumResponse quorum) {
-        HealthVerdicts verdict = new HealthVerdicts();
+        HealthVerdicts verdict =
+                new HealthVerdicts(cluster.getHealth().getLeaderlessPartitionCount() == 0);
         if (!cluster.hasActiveControllerId()) {
             verdict.add(
                     "no controller is active",
@@ -88,8 +92,8 @@ public final class HealthVerdicts {
                 health.getFaultyReplicaCount(),
                 "replica",
                 "reported as suspect, corrupt or lost",
-                "the leader sends the data again. 'taffrail topic describe' shows the affected"
-                        + " replicas");
+                "the leader sends the data again%s. 'taffrail topic describe' shows the affected replicas"
+                        .formatted(allHaveLeaders ? "" : ", once the partition has one"));
         add(
                 health.getUnderReplicatedPartitionCount(),
                 "partition",
@@ -123,10 +127,23 @@ public final class HealthVerdicts {
         }
         int behind = broker.getOutOfSyncReplicaCount();
         if (behind > 0 && broker.getState() == BrokerState.BROKER_STATE_ACTIVE) {
+            addOutOfSync(name, behind);
+        }
+    }
+
+    /** Claims progress only if every replica has a leader to copy from. */
+    private void addOutOfSync(String broker, int count) {
+        String verb = count == 1 ? "is" : "are";
+        if (allHaveLeaders) {
             add(
-                    name + " is catching up",
+                    broker + " is catching up",
                     "%d of its replicas %s not in sync yet. 'taffrail topic describe' shows the progress"
-                            .formatted(behind, behind == 1 ? "is" : "are"));
+                            .formatted(count, verb));
+        } else {
+            add(
+                    "%d of the replicas of %s %s not in sync".formatted(count, broker, verb),
+                    "a replica cannot catch up while its partition has no leader. 'taffrail topic"
+                            + " describe' shows the leaders");
         }
     }
 

@@ -151,4 +151,18 @@ class HealthVerdictsTest {
                 .asString()
                 .startsWith("broker 4 is catching up: 3 of its replicas are not in sync yet");
     }
+
+    @Test
+    void promisesNoProgressWithoutALeader() {
+        cluster.getHealthBuilder().setLeaderlessPartitionCount(1).setFaultyReplicaCount(1);
+        broker.setOutOfSyncReplicaCount(1);
+
+        List<String> found = problems();
+
+        assertThat(found).hasSize(3).noneMatch(problem -> problem.contains("catching up"));
+        assertThat(found.get(1)).contains("once the partition has one");
+        assertThat(found.get(2))
+                .startsWith("1 of the replicas of broker 4 is not in sync")
+                .contains("no leader");
+    }
 }
