@@ -163,11 +163,8 @@ final class CatCommand implements Callable<Integer> {
     }
 
     private void judge(Damage damage, long first, long knownEnd) throws CommandFailedException {
-        if (damage.isUnfinishedAppend() && damage.expectedOffset() >= knownEnd) {
-            return; // an append in progress or interrupted by a crash: none of it was acknowledged
-        }
-        if (damage.nextOffset().isPresent() && damage.nextOffset().getAsLong() <= first) {
-            return; // damage before the first wanted record
+        if (!Gaps.hidesRecords(damage, first, knownEnd)) {
+            return;
         }
         throw failed(
                 "%s is damaged at byte %d, %s: stopped before offset %d. 'taffrail log dump' shows what follows the damage"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.log;
 
+import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.OutputFormat;
 import io.taffrail.cli.Streams;
 import io.taffrail.logstore.inspect.LogFiles;
@@ -13,6 +14,8 @@ import io.taffrail.logstore.inspect.LogWalk;
 import io.taffrail.logstore.inspect.ReplayedLog;
 import io.taffrail.logstore.inspect.SegmentFile;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -29,9 +32,9 @@ import picocli.CommandLine.Spec;
         description = {
             "Show the batches or the segments of the log in DIR.",
             "All checksums are verified. Damaged bytes are shown as a range, and the output"
-                    + " continues after them. The command does not change the log, and fails only"
-                    + " if it cannot read the files. To check whether a log is sound, use 'log"
-                    + " verify'.",
+                    + " continues after them. The exit code is 1 if records are damaged or lost."
+                    + " The command does not change the log. To check its other files too, use"
+                    + " 'log verify'.",
             "Batches of transactions show WRITER/NUMBER/SEQUENCE as their producer. A marker ends a transaction: 'commit N' commits its first N records in this log, and 'abort' none."
         })
 final class DumpCommand implements Callable<Integer> {
@@ -81,30 +84,40 @@ final class DumpCommand implements Callable<Integer> {
         ReplayedLog replayed = directory.existing();
         LogFiles log = replayed.files();
         long knownEnd = log.knownDurableEndOffset();
-        long end;
+        List<String> problems = new ArrayList<>();
         try (LogPrinter printer = printer();
                 LogWalk walk = new LogWalk(log, from)) {
+            boolean hasGaps = false;
             for (Optional<LogStep> step = walk.next(); step.isPresent(); step = walk.next()) {
                 print(step.get(), printer);
+                hasGaps |= Gaps.hidesRecords(step.get(), from, knownEnd);
             }
-            end = walk.endOffset();
+            if (hasGaps) {
+                problems.add("records are damaged or missing where the output shows it");
+            }
+            long start = log.logStartOffset();
+            long firstStored =
+                    log.segments().stream().mapToLong(SegmentFile::baseOffset).min().orElse(start);
+            loss(start, firstStored).ifPresent(problems::add);
+            loss(Math.max(start, walk.endOffset()), knownEnd).ifPresent(problems::add);
+            directory.incompleteness(replayed).ifPresent(problems::add);
+            // Before the printer is closed, which ends the command with 0 if its reader has left.
+            if (!problems.isEmpty()) {
+                throw new CommandFailedException(
+                        problems.stream().map(each -> directory.path() + ": " + each).toList(),
+                        null);
+            }
         }
-        long start = log.logStartOffset();
-        long firstStored =
-                log.segments().stream().mapToLong(SegmentFile::baseOffset).min().orElse(start);
-        warnOfLoss(start, firstStored);
-        warnOfLoss(Math.max(start, end), knownEnd);
-        directory.requireComplete(replayed);
         return ExitCode.OK;
     }
 
-    private void warnOfLoss(long fromOffset, long endOffset) {
-        if (fromOffset < endOffset) {
-            streams.err()
-                    .println(
-                            "records are lost: offsets %d to %d were on disk before"
-                                    .formatted(fromOffset, endOffset - 1));
-        }
+    /** Returns a message about a missing range, unless it is empty or ends before --from. */
+    private Optional<String> loss(long firstOffset, long endOffset) {
+        return Math.max(firstOffset, from) < endOffset
+                ? Optional.of(
+                        "records are lost: offsets %d to %d were on disk before"
+                                .formatted(firstOffset, endOffset - 1))
+                : Optional.empty();
     }
 
     private LogPrinter printer() throws IOException {

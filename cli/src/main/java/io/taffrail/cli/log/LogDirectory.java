@@ -119,13 +119,17 @@ final class LogDirectory {
 
     /** Fails if acknowledged records may be missing at the end of the log. */
     void requireComplete(ReplayedLog log) throws CommandFailedException {
-        if (log.doubt().isPresent()) {
-            throw new CommandFailedException(
-                    path
-                            + ": "
-                            + log.doubt().get()
-                            + ". Use the log in its data directory, with the journal. If that is damaged, use another replica");
+        Optional<String> why = incompleteness(log);
+        if (why.isPresent()) {
+            throw new CommandFailedException(path + ": " + why.get());
         }
+    }
+
+    /** Returns why acknowledged records may be missing at the end of the log, with advice. */
+    Optional<String> incompleteness(ReplayedLog log) {
+        String advice =
+                ". Use the log in its data directory, with the journal. If that is damaged, use another replica";
+        return log.doubt().map(doubt -> doubt + advice);
     }
 
     private Optional<TopicPartition> partition() throws IOException {

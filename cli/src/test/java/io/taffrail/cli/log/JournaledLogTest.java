@@ -118,7 +118,8 @@ class JournaledLogTest {
         Files.delete(TestLog.files(directory, ".log").get(0));
 
         assertThat(run("cat", 1).err()).contains("no segment has offset 0");
-        assertThat(run("dump", 0).err()).contains("records are lost: offsets 0 to");
+        assertThat(run("dump", 1).err()).contains("records are lost: offsets 0 to");
+        assertThat(Cli.run("log", "dump", directory, "--from", 399).exitCode()).isZero();
     }
 
     private void requireFailures(String why) {

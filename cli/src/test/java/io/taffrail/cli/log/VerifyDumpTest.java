@@ -31,10 +31,14 @@ class VerifyDumpTest {
     }
 
     private List<JsonNode> dump(Object... options) throws IOException {
+        return dumpWithExitCode(0, options);
+    }
+
+    private List<JsonNode> dumpWithExitCode(int exitCode, Object... options) throws IOException {
         List<Object> args = new ArrayList<>(List.of("log", "dump", log, "-o", "json"));
         args.addAll(List.of(options));
         Cli.Result result = Cli.run(args.toArray());
-        assertThat(result.exitCode()).as(result.err()).isZero();
+        assertThat(result.exitCode()).as(result.err()).isEqualTo(exitCode);
         List<JsonNode> nodes = new ArrayList<>();
         for (String line : result.lines()) {
             nodes.add(JSON.readTree(line));
@@ -88,6 +92,7 @@ class VerifyDumpTest {
         assertThat(gap.exitCode()).isEqualTo(1);
         assertThat(gap.out()).contains("does not begin where the segment before it ends");
         assertThat(Cli.run("log", "cat", log).exitCode()).isEqualTo(1);
+        assertThat(Cli.run("log", "dump", log).exitCode()).isEqualTo(1);
     }
 
     @Test
@@ -102,6 +107,9 @@ class VerifyDumpTest {
         Cli.Result cat = Cli.run("log", "cat", log);
         assertThat(cat.exitCode()).isEqualTo(1);
         assertThat(cat.err()).contains("records are lost");
+        Cli.Result dump = Cli.run("log", "dump", log);
+        assertThat(dump.exitCode()).isEqualTo(1);
+        assertThat(dump.err()).contains("records are lost");
     }
 
     @Test
@@ -120,6 +128,7 @@ class VerifyDumpTest {
         Cli.Result cat = Cli.run("log", "cat", log);
         assertThat(cat.exitCode()).isZero();
         assertThat(cat.output()).isEqualTo(lines);
+        assertThat(Cli.run("log", "dump", log).exitCode()).isZero();
         Cli.Result append = TestLog.append(log, TestLog.lines(1), List.of());
         assertThat(append.err()).contains("the last append was not finished: truncated 20 bytes");
         assertThat(append.exitCode()).isZero();
@@ -179,7 +188,7 @@ class VerifyDumpTest {
         TestLog.flipBit(first, whole.get(6).get("position").asLong() + 2); // in the length
         Map<String, String> before = TestLog.contents(log);
 
-        List<JsonNode> damaged = dump();
+        List<JsonNode> damaged = dumpWithExitCode(1);
 
         assertThat(damaged).hasSize(whole.size());
         assertThat(damaged.get(2)).isEqualTo(whole.get(2));
@@ -192,6 +201,8 @@ class VerifyDumpTest {
         assertThat(range.get("next_offset")).isEqualTo(whole.get(4).get("base_offset"));
         assertThat(damaged.get(6).has("damage")).isTrue();
         assertThat(Cli.run("log", "dump", log).out()).contains("DAMAGED: 00000000000000000000.log");
+        assertThat(dumpWithExitCode(1, "--segments")).isNotEmpty();
+        assertThat(dump("--from", whole.get(7).get("base_offset").asLong())).isNotEmpty();
         assertThat(TestLog.contents(log)).isEqualTo(before);
     }
 

@@ -59,7 +59,7 @@ class ReleasedJsonIT {
             if (command.usesNode()) {
                 output.requireAllOf(recorded);
             } else {
-                output.requireSameAs(recorded);
+                output.requireSameAs(promised(command, recorded));
             }
         } catch (AssertionError e) {
             throw new AssertionError(
@@ -67,6 +67,13 @@ class ReleasedJsonIT {
                             .formatted(command.title(), e.getMessage()),
                     e);
         }
+    }
+
+    /** Applies the one change of an exit code that docs/compatibility.md announces. */
+    private static JsonOutput promised(JsonCase command, JsonOutput recorded) {
+        return command.title().equals("dump a damaged log")
+                ? new JsonOutput(1, recorded.lines())
+                : recorded;
     }
 
     static Outcome runHere(List<String> arguments) {
