@@ -126,9 +126,10 @@ final class CatCommand implements Callable<Integer> {
                         "records are lost: no segment has offset %d. '--from %d' reads the rest"
                                 .formatted(first, step.get().segment().baseOffset()));
             }
-            while (left > 0 && step.isPresent()) {
+            // A transaction may only seem open, because its marker is damaged or lost.
+            while ((left > 0 || committed.leftOutOpen()) && step.isPresent()) {
                 if (step.get() instanceof Entry entry) {
-                    left -= committed.admit(entry) ? write(entry, first, left, out) : 0;
+                    left -= left > 0 && committed.admit(entry) ? write(entry, first, left, out) : 0;
                 } else if (step.get() instanceof Damage damage) {
                     judge(damage, first, knownEnd);
                 } else if (step.get() instanceof Misplaced misplaced) {
@@ -142,7 +143,7 @@ final class CatCommand implements Callable<Integer> {
             }
             end = Math.max(end, walk.endOffset());
         }
-        if (left > 0) {
+        if (left > 0 || committed.leftOutOpen()) {
             directory.requireComplete(replayed);
             requireReached(first, end, knownEnd);
         }

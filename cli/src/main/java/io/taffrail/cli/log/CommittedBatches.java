@@ -45,6 +45,11 @@ final class CommittedBatches {
         return outcome == Outcome.COMMITTED;
     }
 
+    /** Returns whether records were left out because no marker was found for them. */
+    boolean leftOutOpen() {
+        return openRecords > 0;
+    }
+
     /** Returns a message about the records that were left out, if there are any. */
     Optional<String> notice() {
         return abortedRecords + openRecords == 0

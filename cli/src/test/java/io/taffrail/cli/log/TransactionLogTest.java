@@ -41,21 +41,7 @@ class TransactionLogTest {
     @BeforeEach
     void makeLog() throws IOException {
         directory = temp.resolve("log");
-        NioFileSystem files = new NioFileSystem();
-        LogEnvironment environment =
-                new LogEnvironment(
-                        files,
-                        Clock.SYSTEM,
-                        Runnable::run,
-                        new DiskReserve(files, temp, Clock.SYSTEM, 0),
-                        LogListener.NONE);
-        try (PartitionLog log =
-                PartitionLog.open(
-                        environment,
-                        directory,
-                        PARTITION,
-                        LogConfig.DEFAULT,
-                        OptionalLong.empty())) {
+        try (PartitionLog log = open()) {
             append(log, 0, 0, 0, "plain");
             append(log, FIRST, 0, 0, "committed");
             append(log, SECOND, 0, 0, "aborted");
@@ -65,6 +51,19 @@ class TransactionLogTest {
             append(log, FIRST, 1, 0, "open");
             append(log, 0, 0, 0, "last");
         }
+    }
+
+    private PartitionLog open() throws IOException {
+        NioFileSystem files = new NioFileSystem();
+        LogEnvironment environment =
+                new LogEnvironment(
+                        files,
+                        Clock.SYSTEM,
+                        Runnable::run,
+                        new DiskReserve(files, temp, Clock.SYSTEM, 0),
+                        LogListener.NONE);
+        return PartitionLog.open(
+                environment, directory, PARTITION, LogConfig.DEFAULT, OptionalLong.empty());
     }
 
     private static void append(
@@ -99,6 +98,26 @@ class TransactionLogTest {
         Cli.Result cat = Cli.run("log", "cat", directory, "--max-records", 2);
         assertThat(cat.lines()).containsExactly("plain", "committed");
         assertThat(cat.err()).isEmpty();
+    }
+
+    @Test
+    void catWithALimitFailsIfALostMarkerHidesACommit() throws IOException {
+        Files.move(directory, temp.resolve("unused"));
+        long markerPosition;
+        try (PartitionLog log = open()) {
+            append(log, FIRST, 0, 0, "committed");
+            append(log, 0, 0, 0, "plain");
+            markerPosition = log.sizeBytes();
+            mark(log, FIRST, new ConfirmedShare(1, 0, 0));
+        }
+        Object[] first = {"log", "cat", directory, "--max-records", 1};
+        assertThat(Cli.run(first).lines()).containsExactly("committed");
+
+        TestLog.truncate(TestLog.files(directory, ".log").get(0), markerPosition);
+
+        Cli.Result cat = Cli.run(first);
+        assertThat(cat.exitCode()).isEqualTo(1);
+        assertThat(cat.err()).contains("records are lost");
     }
 
     @Test
