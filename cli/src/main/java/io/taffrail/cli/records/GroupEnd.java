@@ -8,15 +8,19 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupProgress;
+import io.taffrail.client.admin.ListedOffset;
+import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
  * End of {@code consume --group --until-end}: the whole group has passed the offsets at which the
@@ -38,24 +42,27 @@ final class GroupEnd {
     /** Request in progress. It is not awaited, because records must flow while a leader is away. */
     private Optional<CompletableFuture<Answer>> asked = Optional.empty();
 
-    private record Answer(TopicDescription topic, GroupDescription group) {
+    /** State of the topic, then its stable offsets, then the group, read in this order. */
+    private record Answer(
+            TopicDescription topic,
+            Map<PartitionRef, ListedOffset> stableOffsets,
+            GroupDescription group) {
 
         /**
-         * Returns whether the group has no records left. Brokers of an earlier version also report
-         * no lag at an open transaction.
+         * Returns whether the group has no records left before {@code end}. Its position may stay
+         * before markers and aborted records for ever. The lag is not enough, because brokers of an
+         * earlier version also report none at an open transaction.
          */
-        boolean isDrained(GroupProgress progress) {
-            return progress.lagRecords().equals(OptionalLong.of(0))
-                    && topic.partitions()
+        boolean isDrained(GroupProgress progress, long end) {
+            long highWatermark =
+                    topic.partitions()
                             .get(progress.partition().partition())
                             .offsets()
-                            .filter(
-                                    log ->
-                                            log.highWatermark().orElse(Long.MAX_VALUE)
-                                                    <= Math.max(
-                                                            progress.offset(),
-                                                            log.logStartOffset()))
-                            .isPresent();
+                            .map(log -> log.highWatermark().orElse(end))
+                            .orElse(end);
+            return progress.lagRecords().equals(OptionalLong.of(0))
+                    && stableOffsets.get(progress.partition()).offset().orElse(-1)
+                            >= Math.min(end, highWatermark);
         }
     }
 
@@ -100,11 +107,31 @@ final class GroupEnd {
             asked = Optional.empty();
         } else if (asked.isEmpty() && System.nanoTime() - askedNanos >= ASK_EVERY_NANOS) {
             askedNanos = System.nanoTime();
+            List<PartitionRef> partitions = List.copyOf(ends.keySet());
             asked =
                     Optional.of(
                             admin.describeTopic(topic, true)
-                                    .thenCombine(admin.describeGroup(groupId), Answer::new));
+                                    .thenCompose(found -> ask(found, partitions)));
         }
+    }
+
+    /**
+     * Asks for the lag last. Otherwise a transaction could commit after a lag of 0, and before the
+     * stable offset is read.
+     */
+    private CompletableFuture<Answer> ask(TopicDescription found, List<PartitionRef> partitions) {
+        Map<PartitionRef, OffsetSpec> specs =
+                partitions.stream()
+                        .filter(each -> each.partition() < found.partitionCount())
+                        .collect(Collectors.toMap(each -> each, each -> OffsetSpec.stable()));
+        CompletableFuture<Map<PartitionRef, ListedOffset>> listed =
+                specs.isEmpty()
+                        ? CompletableFuture.completedFuture(Map.of())
+                        : admin.listOffsets(specs);
+        return listed.thenCompose(
+                stable ->
+                        admin.describeGroup(groupId)
+                                .thenApply(group -> new Answer(found, stable, group)));
     }
 
     private void take(CompletableFuture<Answer> done) {
@@ -117,7 +144,7 @@ final class GroupEnd {
 
             for (GroupProgress progress : answer.group().partitions()) {
                 Long end = ends.get(progress.partition());
-                if (end != null && (progress.offset() >= end || answer.isDrained(progress))) {
+                if (end != null && (progress.offset() >= end || answer.isDrained(progress, end))) {
                     ends.remove(progress.partition());
                 }
             }

@@ -4,11 +4,17 @@ package io.taffrail.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.api.v1.Writer;
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.GroupConsumer;
+import io.taffrail.client.GroupConsumerSettings;
+import io.taffrail.client.TaffrailClient;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.node.load.NodeChannel;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -81,6 +87,32 @@ class TransactionCommandsIT {
                 .contains("\"name\":\"night shift é\"", "\"closedCause\":\"OPERATOR\"");
         assertThat(export.get()).isEqualTo("later\n");
         assertThat(run("consume undecided --group undecided --until-end")).isEqualTo("later\n");
+    }
+
+    @Test
+    void aGroupReachesItsEndWhileAnotherMemberStaysBeforeMarkers() throws Exception {
+        channel.createTopic("marked", 1);
+        StubTransactions log = new StubTransactions(channel.channel(), "marked");
+        log.commit(log.begin("committed"));
+        log.abort(log.begin("aborted"));
+        log.settle();
+        GroupConsumerSettings manual = GroupConsumerSettings.defaults().withAutoCommit(false);
+        try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
+                GroupConsumer owner =
+                        client.newGroupConsumer("marked", List.of("marked"), manual)) {
+            for (ConsumerRecord record : owner.poll(Duration.ofSeconds(60))) {
+                TaffrailClient.await(owner.commitAsync(record));
+            }
+            FutureTask<String> command =
+                    new FutureTask<>(() -> run("consume marked --group marked --until-end"));
+            new Thread(command, "until-end").start();
+            try {
+                assertThat(command).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("");
+                assertThat(owner.assignment()).hasSize(1);
+            } finally {
+                command.cancel(true);
+            }
+        }
     }
 
     @Test
