@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.pages;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.client.admin.ClusterHealth;
+import io.taffrail.client.admin.HealthProblem;
+import io.taffrail.client.admin.HealthVerdict;
+import io.taffrail.console.live.Throughput;
+import io.taffrail.console.web.Parameters;
+import io.taffrail.model.cluster.MetadataVersion;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import org.junit.jupiter.api.Test;
+
+/** Tests that the page of the cluster shows possible losses, in the part that it refreshes. */
+class ClusterPageTest {
+    private static final Parameters QUERY = new Parameters(Map.of());
+    private static final ClusterDescription CLUSTER =
+            new ClusterDescription(
+                    "c",
+                    new MetadataVersion(1, 1),
+                    OptionalInt.of(0),
+                    List.of(0),
+                    4,
+                    4,
+                    List.of(),
+                    new ClusterHealth(1, 1, 0, 0, 0, 0, 0));
+    private static final HealthProblem LOSS =
+            new HealthProblem(
+                    "1 partition may have lost acknowledged records (<x>-0)", "run accept-loss");
+    private static final HealthProblem TORN_TAIL =
+            new HealthProblem("1 partition dropped an unfinished write (<x>-1)", "end this notice");
+
+    private static String health(List<HealthProblem> problems, List<HealthProblem> notices) {
+        HealthVerdict verdict = new HealthVerdict(CLUSTER, problems, notices);
+        String page =
+                Templates.render(
+                        "cluster",
+                        Map.of(
+                                "frame",
+                                new Frame("/", "", true),
+                                "query",
+                                QUERY,
+                                "cluster",
+                                CLUSTER,
+                                "health",
+                                new Part<>(Optional.of(verdict), ""),
+                                "quorum",
+                                new Part<>(Optional.empty(), ""),
+                                "brokers",
+                                List.of(),
+                                "throughput",
+                                new Throughput(),
+                                "map",
+                                Paged.of(List.of(), QUERY, 10)));
+        int start = page.indexOf("<section id=\"health\"");
+        return page.substring(start, page.indexOf("</section>", start));
+    }
+
+    @Test
+    void aPossibleLossStandsBesideNotHealthy() {
+        assertThat(health(List.of(LOSS), List.of(TORN_TAIL)))
+                .contains(
+                        "Not healthy",
+                        "may have lost acknowledged records (&lt;x&gt;-0)",
+                        "Run accept-loss",
+                        "dropped an unfinished write")
+                .doesNotContain(">Healthy<", "<x>");
+    }
+
+    @Test
+    void aHealthyClusterShowsItsNotices() {
+        assertThat(health(List.of(), List.of(TORN_TAIL)))
+                .contains(">Healthy<", "unfinished write (&lt;x&gt;-1)", "End this notice");
+        assertThat(health(List.of(), List.of())).doesNotContain("note warn");
+    }
+}
