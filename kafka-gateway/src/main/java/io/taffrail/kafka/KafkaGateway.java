@@ -21,12 +21,15 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Running gateway. It keeps nothing that a restart would lose but the members of groups.
  * Thread-safe.
  */
 public final class KafkaGateway implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(KafkaGateway.class);
     private static final int FILE_CHECK_S = 10;
     private static final int RELEASE_S = 3;
 
@@ -142,6 +145,8 @@ public final class KafkaGateway implements AutoCloseable {
         every(FILE_CHECK_S, files::refresh);
         gateways.others().forEach(other -> every(1, () -> gateways.probe(other)));
         coordinator.start();
+        GatewayBudgets budgets = new GatewayBudgets(memory, listener::use, coordinator::use);
+        every(1, () -> budgets.takeWarnings(System.nanoTime()).forEach(LOG::warn));
         Services services =
                 new Services(
                         brokers,

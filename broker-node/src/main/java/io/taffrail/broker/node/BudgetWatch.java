@@ -3,6 +3,7 @@ package io.taffrail.broker.node;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.model.BudgetWarning;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -13,9 +14,6 @@ import java.util.function.DoubleSupplier;
 
 /** Metric of each {@link Budget}, and a warning before it is spent. Thread-safe. */
 final class BudgetWatch {
-    /** Use from which the node warns. The alert TaffrailBudgetNearlySpent has the same. */
-    private static final double WARN_AT = 0.8;
-
     /** Use below which a warning ends. It is lower, so that a use near the threshold warns once. */
     private static final double CALM_AT = 0.7;
 
@@ -48,10 +46,8 @@ final class BudgetWatch {
             double use = each.getValue().getAsDouble();
             if (use < CALM_AT) {
                 warned.remove(budget);
-            } else if (use >= WARN_AT && warned.add(budget)) {
-                warnings.add(
-                        "%d %% of the budget %s is used, and refusals begin at 100 %%: %s"
-                                .formatted(Math.round(100 * use), budget.label(), budget.remedy()));
+            } else if (use >= BudgetWarning.WARN_AT && warned.add(budget)) {
+                warnings.add(BudgetWarning.text(budget.label(), use, budget.remedy()));
             }
         }
         return warnings;

@@ -63,6 +63,8 @@ public final class Coordinator {
     /** Memory of all groups at the last tick, plus what has arrived since. */
     private long bytes;
 
+    private volatile double use;
+
     /**
      * Creates a coordinator that has not started.
      *
@@ -83,6 +85,11 @@ public final class Coordinator {
     public void start() {
         var unused =
                 thread.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns the used part of the memory for groups, as of the last tick. */
+    public double use() {
+        return use;
     }
 
     private <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> step) {
@@ -283,6 +290,7 @@ public final class Coordinator {
                 dissolve(group);
             }
         }
+        use = (double) bytes / maxBytes;
     }
 
     private void tick(HostedGroup group, long nowMs) {

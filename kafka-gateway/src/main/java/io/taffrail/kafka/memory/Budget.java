@@ -26,6 +26,11 @@ public final class Budget {
         return takenBytes;
     }
 
+    /** Returns the part that is taken, or 1 while a caller waits. */
+    public synchronized double use() {
+        return waiters.isEmpty() ? (double) takenBytes / limitBytes : 1;
+    }
+
     /** Takes bytes if they are free, and no earlier caller waits. Returns whether it did. */
     public synchronized boolean tryTake(long bytes) {
         if (!waiters.isEmpty() || takenBytes + bytes > limitBytes) {

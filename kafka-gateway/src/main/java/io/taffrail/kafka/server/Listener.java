@@ -80,6 +80,12 @@ public final class Listener implements AutoCloseable {
         socket.config().setAutoRead(true);
     }
 
+    /** Returns the used part of the limit of connections. */
+    public double use() {
+        int limit = memory.maxConnections();
+        return (double) (limit - connections.availablePermits()) / limit;
+    }
+
     private void serve(Channel channel) {
         if (!connections.tryAcquire()) {
             var unused = channel.close();

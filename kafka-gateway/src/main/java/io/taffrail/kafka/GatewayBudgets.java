@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka;
+
+import io.taffrail.kafka.memory.Memory;
+import io.taffrail.model.BudgetWarning;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.DoubleSupplier;
+
+/** Warnings before the limits that all clients of a gateway share are spent. Thread-safe. */
+final class GatewayBudgets {
+    private record Watched(BudgetWarning warning, DoubleSupplier use) {}
+
+    private final List<Watched> budgets;
+
+    /** Creates the budgets. Each supplier returns the used part, without blocking. */
+    GatewayBudgets(Memory memory, DoubleSupplier connections, DoubleSupplier members) {
+        budgets =
+                List.of(
+                        watched(
+                                "kafka_connections",
+                                "let programs share their clients",
+                                connections),
+                        watched("kafka_members", "stop members", members),
+                        watched("kafka_requests", "send smaller requests", memory.requests()::use),
+                        watched(
+                                "kafka_messages",
+                                "stop clients that do not read their responses",
+                                memory.messages()::use),
+                        watched(
+                                "kafka_records",
+                                "stop consumers that do not poll",
+                                memory.fetched()::use));
+    }
+
+    private static Watched watched(String budget, String remedy, DoubleSupplier use) {
+        return new Watched(
+                new BudgetWarning(budget, remedy + ", add a gateway, or raise its heap"), use);
+    }
+
+    /** Returns the lines for the log that are due. */
+    List<String> takeWarnings(long nowNanos) {
+        List<String> warnings = new ArrayList<>();
+        for (Watched each : budgets) {
+            each.warning().take(each.use().getAsDouble(), nowNanos).ifPresent(warnings::add);
+        }
+        return warnings;
+    }
+}
