@@ -5,6 +5,7 @@ import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.console.web.Refusal;
+import io.taffrail.model.BudgetWarning;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -13,9 +14,12 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Sessions of a console: one for all visitors, or one for each sign-in. Thread-safe. */
 public final class Sessions implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
     private static final int MOST = 32;
     private static final int MOST_OF_A_USER = 4;
     private static final int SIGN_INS_AT_ONCE = 4;
@@ -30,6 +34,8 @@ public final class Sessions implements AutoCloseable {
     private final Map<String, Session> byId = new ConcurrentHashMap<>();
     private final Semaphore signIns = new Semaphore(SIGN_INS_AT_ONCE);
     private final SecureRandom random = new SecureRandom();
+    private final BudgetWarning warning =
+            new BudgetWarning("console_sessions", "let users sign out, or start another console");
 
     private Sessions(ClientSettings given, boolean share) {
         settings = given.withClientId("taffrail-console").withRequestTimeout(REQUEST_TIMEOUT);
@@ -113,6 +119,7 @@ public final class Sessions implements AutoCloseable {
         random.nextBytes(secret);
         String id = HexFormat.of().formatHex(secret);
         byId.put(id, session);
+        warning.take((double) byId.size() / MOST, System.nanoTime()).ifPresent(LOG::warn);
         return id;
     }
 

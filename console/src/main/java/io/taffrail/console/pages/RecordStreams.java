@@ -16,6 +16,7 @@ import io.taffrail.console.web.Events;
 import io.taffrail.console.web.Exchange;
 import io.taffrail.console.web.Parameters;
 import io.taffrail.console.web.Refusal;
+import io.taffrail.model.BudgetWarning;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -24,12 +25,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Requests that read records. Each holds a thread and a buffer, so their number is limited.
  * Thread-safe.
  */
 final class RecordStreams {
+    private static final Logger LOG = LoggerFactory.getLogger(RecordStreams.class);
     private static final int AT_ONCE = 16;
     private static final long REPORT_NANOS = Duration.ofMillis(200).toNanos();
 
@@ -41,6 +45,10 @@ final class RecordStreams {
     }
 
     private final Semaphore places = new Semaphore(AT_ONCE);
+    private final BudgetWarning warning =
+            new BudgetWarning(
+                    "console_readers",
+                    "close tabs with searches and tails, or start another console");
     private final RecordExport export;
 
     RecordStreams(RecordExport export) {
@@ -56,6 +64,8 @@ final class RecordStreams {
                             + " searches, tails and downloads. Stop one, or try again later.");
         }
         try {
+            double use = (double) (AT_ONCE - places.availablePermits()) / AT_ONCE;
+            warning.take(use, System.nanoTime()).ifPresent(LOG::warn);
             work.run();
         } finally {
             places.release();
