@@ -15,12 +15,17 @@ import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -157,10 +162,8 @@ public final class ConsumeCommand implements Callable<Integer> {
                     Interruption interruption = Interruption.listen(streams, consumer::wakeup)) {
                 Map<PartitionRef, Long> ends = ends(client, partitions);
                 tellOfSkipped(RecordConsumption.assign(consumer, partitions, start(), ends));
-                OpenTransactionWait open = new OpenTransactionWait(ends, consumer::highWatermark);
                 WaitNotice notice =
-                        WaitNotice.start(
-                                streams.err(), () -> consumer.lastFailure().or(open::find));
+                        startNotice(ends, consumer::highWatermark, consumer::lastFailure);
                 try (notice) {
                     new RecordConsumption(consumer, recordFormat, maxRecords)
                             .run(streams.out(), interruption::asked);
@@ -183,14 +186,20 @@ public final class ConsumeCommand implements Callable<Integer> {
         // The member must leave first: after a signal, closing the interruption ends the process.
         try (Interruption interruption = Interruption.listen(streams, consumer::wakeup);
                 consumer) {
-            OpenTransactionWait open = new OpenTransactionWait(ends, consumer::highWatermark);
-            WaitNotice notice =
-                    WaitNotice.start(streams.err(), () -> consumer.lastFailure().or(open::find));
+            WaitNotice notice = startNotice(ends, consumer::highWatermark, consumer::lastFailure);
             try (notice) {
                 new GroupConsumption(consumer, recordFormat, maxRecords)
                         .run(streams, () -> interruption.asked() || atEnd.test(consumer));
             }
         }
+    }
+
+    private WaitNotice startNotice(
+            Map<PartitionRef, Long> ends,
+            Function<PartitionRef, OptionalLong> readableEnd,
+            Supplier<Optional<TaffrailException>> lastFailure) {
+        OpenTransactionWait open = new OpenTransactionWait(ends, readableEnd);
+        return WaitNotice.start(streams.err(), () -> lastFailure.get().or(open::find));
     }
 
     private Map<PartitionRef, Long> ends(TaffrailClient client, List<PartitionRef> partitions) {
