@@ -27,7 +27,7 @@ import java.util.concurrent.TimeUnit;
  * AdminService.AcceptLoss. This broker selects the partitions, and the active controller decides.
  */
 final class AcceptLossMethod {
-    private static final Duration AT_MOST = Duration.ofMinutes(1);
+    private static final Duration AT_MOST = Duration.ofSeconds(45);
     private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
     private final ClusterView view;
@@ -54,7 +54,7 @@ final class AcceptLossMethod {
                     "all_topics", "must not be set together with topic or partitions");
         }
         // The rest of the client's time is for the answer about leaders that are still at work.
-        Duration atMost = CallDeadline.remaining(AT_MOST).multipliedBy(3).dividedBy(4);
+        Duration atMost = CallDeadline.part(75, AT_MOST);
         Deadline deadline = Deadline.after(atMost.toNanos(), TimeUnit.NANOSECONDS);
         return view.catchUp(CATCH_UP)
                 .thenComposeAsync(

@@ -15,11 +15,19 @@ final class CallDeadline {
      * still reaches the client. Returns at most {@code atMost}.
      */
     static Duration remaining(Duration atMost) {
+        return part(95, atMost);
+    }
+
+    /**
+     * Returns a part of the time until the client's deadline, for a caller that needs another
+     * margin than that of {@link #remaining}. Returns at most {@code atMost}.
+     */
+    static Duration part(int percent, Duration atMost) {
         Deadline deadline = Context.current().getDeadline();
         if (deadline == null) {
             return atMost;
         }
-        long leftMs = Math.max(0, deadline.timeRemaining(TimeUnit.MILLISECONDS)) * 19 / 20;
+        long leftMs = Math.max(0, deadline.timeRemaining(TimeUnit.MILLISECONDS)) * percent / 100;
         return leftMs < atMost.toMillis() ? Duration.ofMillis(leftMs) : atMost;
     }
 }

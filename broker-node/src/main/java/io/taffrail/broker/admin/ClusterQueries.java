@@ -94,7 +94,7 @@ final class ClusterQueries {
     private CompletableFuture<DescribeClusterResponse> withVerdict(
             DescribeClusterResponse cluster, MetadataImage image) {
         DescribeQuorumResponse unknown = DescribeQuorumResponse.getDefaultInstance();
-        Duration atMost = CallDeadline.remaining(QUORUM_AT_MOST.multipliedBy(2)).dividedBy(2);
+        Duration atMost = CallDeadline.part(50, QUORUM_AT_MOST);
         CompletableFuture<DescribeQuorumResponse> quorum =
                 cluster.hasActiveControllerId()
                         ? controller.describeQuorum(atMost).exceptionally(thrown -> unknown)

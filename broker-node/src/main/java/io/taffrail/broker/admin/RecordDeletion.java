@@ -34,7 +34,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class RecordDeletion {
     private static final int MAX_TARGETS = 10_000;
-    private static final Duration AT_MOST = Duration.ofSeconds(30);
+    private static final Duration AT_MOST = Duration.ofSeconds(27);
 
     private final ClusterView view;
     private final Partitions partitions;
@@ -118,7 +118,7 @@ final class RecordDeletion {
      * response, so that one slow target does not cost the client the results of the others.
      */
     private static Duration timeLimit() {
-        return CallDeadline.remaining(AT_MOST).multipliedBy(9).dividedBy(10);
+        return CallDeadline.part(90, AT_MOST);
     }
 
     private static PartitionQuery query(DeleteRecordsTarget target) {

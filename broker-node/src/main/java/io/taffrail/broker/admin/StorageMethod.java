@@ -68,7 +68,7 @@ public final class StorageMethod {
             return forwarding.askBroker(
                     StorageServiceGrpc.getDescribeStorageMethod(),
                     request,
-                    CallDeadline.remaining(Duration.ofSeconds(2)).dividedBy(2),
+                    CallDeadline.part(50, Duration.ofSeconds(1)),
                     broker.apiAddress().get());
         };
     }
