@@ -1635,14 +1635,15 @@ func (x *GroupMember) GetConnected() bool {
 }
 
 type GroupPartition struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Position      *GroupPosition         `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
-	MemberId      string                 `protobuf:"bytes,2,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
-	LagRecords    *int64                 `protobuf:"varint,3,opt,name=lag_records,json=lagRecords,proto3,oneof" json:"lag_records,omitempty"`
-	LagTime       *durationpb.Duration   `protobuf:"bytes,4,opt,name=lag_time,json=lagTime,proto3" json:"lag_time,omitempty"`
-	CommitTime    *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=commit_time,json=commitTime,proto3" json:"commit_time,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Position       *GroupPosition         `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	MemberId       string                 `protobuf:"bytes,2,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
+	LagRecords     *int64                 `protobuf:"varint,3,opt,name=lag_records,json=lagRecords,proto3,oneof" json:"lag_records,omitempty"`
+	LagTime        *durationpb.Duration   `protobuf:"bytes,4,opt,name=lag_time,json=lagTime,proto3" json:"lag_time,omitempty"`
+	CommitTime     *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=commit_time,json=commitTime,proto3" json:"commit_time,omitempty"`
+	ResumePosition *Position              `protobuf:"bytes,6,opt,name=resume_position,json=resumePosition,proto3" json:"resume_position,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *GroupPartition) Reset() {
@@ -1706,6 +1707,13 @@ func (x *GroupPartition) GetLagTime() *durationpb.Duration {
 func (x *GroupPartition) GetCommitTime() *timestamppb.Timestamp {
 	if x != nil {
 		return x.CommitTime
+	}
+	return nil
+}
+
+func (x *GroupPartition) GetResumePosition() *Position {
+	if x != nil {
+		return x.ResumePosition
 	}
 	return nil
 }
@@ -2399,7 +2407,7 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\tmember_id\x18\x01 \x01(\tR\bmemberId\x12\x1b\n" +
 	"\tclient_id\x18\x02 \x01(\tR\bclientId\x12\x18\n" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x1c\n" +
-	"\tconnected\x18\x04 \x01(\bR\tconnected\"\x8e\x02\n" +
+	"\tconnected\x18\x04 \x01(\bR\tconnected\"\xce\x02\n" +
 	"\x0eGroupPartition\x126\n" +
 	"\bposition\x18\x01 \x01(\v2\x1a.taffrail.v1.GroupPositionR\bposition\x12\x1b\n" +
 	"\tmember_id\x18\x02 \x01(\tR\bmemberId\x12$\n" +
@@ -2407,7 +2415,8 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"lagRecords\x88\x01\x01\x124\n" +
 	"\blag_time\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\alagTime\x12;\n" +
 	"\vcommit_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
-	"commitTimeB\x0e\n" +
+	"commitTime\x12>\n" +
+	"\x0fresume_position\x18\x06 \x01(\v2\x15.taffrail.v1.PositionR\x0eresumePositionB\x0e\n" +
 	"\f_lag_records\"\xe1\x01\n" +
 	"\x18ResetGroupOffsetsRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x14\n" +
@@ -2578,34 +2587,35 @@ var file_taffrail_v1_group_service_proto_depIdxs = []int32{
 	3,  // 41: taffrail.v1.GroupPartition.position:type_name -> taffrail.v1.GroupPosition
 	39, // 42: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
 	40, // 43: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
-	33, // 44: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
-	25, // 45: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
-	3,  // 46: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
-	38, // 47: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
-	29, // 48: taffrail.v1.LeaseGroupRequest.members:type_name -> taffrail.v1.LeasedMember
-	21, // 49: taffrail.v1.LeasedMember.member:type_name -> taffrail.v1.GroupMember
-	30, // 50: taffrail.v1.LeasedMember.owned:type_name -> taffrail.v1.OwnedPartitions
-	9,  // 51: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
-	5,  // 52: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
-	13, // 53: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
-	15, // 54: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
-	19, // 55: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
-	23, // 56: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
-	26, // 57: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
-	28, // 58: taffrail.v1.GroupService.LeaseGroup:input_type -> taffrail.v1.LeaseGroupRequest
-	12, // 59: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
-	6,  // 60: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
-	14, // 61: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
-	16, // 62: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
-	20, // 63: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
-	24, // 64: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
-	27, // 65: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
-	31, // 66: taffrail.v1.GroupService.LeaseGroup:output_type -> taffrail.v1.LeaseGroupResponse
-	59, // [59:67] is the sub-list for method output_type
-	51, // [51:59] is the sub-list for method input_type
-	51, // [51:51] is the sub-list for extension type_name
-	51, // [51:51] is the sub-list for extension extendee
-	0,  // [0:51] is the sub-list for field type_name
+	32, // 44: taffrail.v1.GroupPartition.resume_position:type_name -> taffrail.v1.Position
+	33, // 45: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
+	25, // 46: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
+	3,  // 47: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
+	38, // 48: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
+	29, // 49: taffrail.v1.LeaseGroupRequest.members:type_name -> taffrail.v1.LeasedMember
+	21, // 50: taffrail.v1.LeasedMember.member:type_name -> taffrail.v1.GroupMember
+	30, // 51: taffrail.v1.LeasedMember.owned:type_name -> taffrail.v1.OwnedPartitions
+	9,  // 52: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
+	5,  // 53: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
+	13, // 54: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
+	15, // 55: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
+	19, // 56: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
+	23, // 57: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
+	26, // 58: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
+	28, // 59: taffrail.v1.GroupService.LeaseGroup:input_type -> taffrail.v1.LeaseGroupRequest
+	12, // 60: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
+	6,  // 61: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
+	14, // 62: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
+	16, // 63: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
+	20, // 64: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
+	24, // 65: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
+	27, // 66: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
+	31, // 67: taffrail.v1.GroupService.LeaseGroup:output_type -> taffrail.v1.LeaseGroupResponse
+	60, // [60:68] is the sub-list for method output_type
+	52, // [52:60] is the sub-list for method input_type
+	52, // [52:52] is the sub-list for extension type_name
+	52, // [52:52] is the sub-list for extension extendee
+	0,  // [0:52] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_group_service_proto_init() }

@@ -315,18 +315,20 @@ class GroupMember(_message.Message):
     def __init__(self, member_id: _Optional[str] = ..., client_id: _Optional[str] = ..., address: _Optional[str] = ..., connected: bool = ...) -> None: ...
 
 class GroupPartition(_message.Message):
-    __slots__ = ("position", "member_id", "lag_records", "lag_time", "commit_time")
+    __slots__ = ("position", "member_id", "lag_records", "lag_time", "commit_time", "resume_position")
     POSITION_FIELD_NUMBER: _ClassVar[int]
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
     LAG_RECORDS_FIELD_NUMBER: _ClassVar[int]
     LAG_TIME_FIELD_NUMBER: _ClassVar[int]
     COMMIT_TIME_FIELD_NUMBER: _ClassVar[int]
+    RESUME_POSITION_FIELD_NUMBER: _ClassVar[int]
     position: GroupPosition
     member_id: str
     lag_records: int
     lag_time: _duration_pb2.Duration
     commit_time: _timestamp_pb2.Timestamp
-    def __init__(self, position: _Optional[_Union[GroupPosition, _Mapping]] = ..., member_id: _Optional[str] = ..., lag_records: _Optional[int] = ..., lag_time: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., commit_time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    resume_position: _log_service_pb2.Position
+    def __init__(self, position: _Optional[_Union[GroupPosition, _Mapping]] = ..., member_id: _Optional[str] = ..., lag_records: _Optional[int] = ..., lag_time: _Optional[_Union[datetime.timedelta, _duration_pb2.Duration, _Mapping]] = ..., commit_time: _Optional[_Union[datetime.datetime, _timestamp_pb2.Timestamp, _Mapping]] = ..., resume_position: _Optional[_Union[_log_service_pb2.Position, _Mapping]] = ...) -> None: ...
 
 class ResetGroupOffsetsRequest(_message.Message):
     __slots__ = ("group_id", "topic", "partitions", "to", "ago_ms", "validate_only")
