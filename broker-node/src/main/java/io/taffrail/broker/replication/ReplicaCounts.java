@@ -55,7 +55,7 @@ public final class ReplicaCounts {
 
     /** Returns the number of logs that are damaged, or could not be opened. */
     public int offline() {
-        return count(replica -> replica.log().isEmpty() || !replica.log().get().damage().isEmpty());
+        return count(replica -> replica.log().map(log -> !log.damage().isEmpty()).orElse(true));
     }
 
     /**
