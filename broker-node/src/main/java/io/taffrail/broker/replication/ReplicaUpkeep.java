@@ -92,17 +92,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
                                 detached(worker, inWork, this::retain)),
                         // Not detached, because each compaction needs much memory.
                         every(intervals.compaction(), worker, () -> forEach(inWork, this::compact)),
-                        every(
-                                intervals.checkpoint(),
-                                worker,
-                                () -> {
-                                    worker.execute(
-                                            () ->
-                                                    forEach(
-                                                            inWork,
-                                                            (replica, log) -> log.checkpoint()));
-                                    replicas.tendRepairs();
-                                }));
+                        every(intervals.checkpoint(), worker, () -> queueCheckpoints(worker)));
     }
 
     private static ScheduledFuture<?> every(
@@ -143,6 +133,12 @@ public final class ReplicaUpkeep implements AutoCloseable {
                                                 log -> {
                                                     log.reportSlowIo(SLOW_IO_THRESHOLD);
                                                 }));
+    }
+
+    /** Only queues the work, so that it is repeated even if one log hangs. */
+    private void queueCheckpoints(Executor worker) {
+        detached(worker, inWork, (replica, log) -> log.checkpoint()).run();
+        worker.execute(replicas::tendRepairs);
     }
 
     private static void note(LocalReplica replica, PartitionLog log) throws IOException {
