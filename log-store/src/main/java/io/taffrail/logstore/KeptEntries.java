@@ -85,9 +85,11 @@ public final class KeptEntries {
     private boolean canBeTruncated(long offset) throws IOException {
         List<Segment> segments = log.segments();
         try {
+            long end =
+                    log.endIfTruncated(offset); // above the offset if the first segment is missing
             return files().exists(segments.get(segments.size() - 1).path())
-                    && offset >= log.logStartOffset()
-                    && log.endIfTruncated(offset) >= log.logStartOffset();
+                    && log.logStartOffset() <= end
+                    && end <= offset;
         } catch (DamagedEntryException | NoSuchFileException e) {
             return false;
         }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Tests the repair of a replica whose leader is damaged too, but at other offsets (P19). */
 class RepairScenarioTest {
@@ -242,6 +243,29 @@ class RepairScenarioTest {
             assertThat(values(2)).isEqualTo(all());
             assertThat(script.broker(2).hasFailedDirectory()).isFalse();
         }
+    }
+
+    @Test
+    @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void p19ALogThatLacksAnySegmentAtItsStartRepairsItsLeader() throws IOException {
+        for (int segment = 0; segment < RECORDS / 3; segment++) {
+            commitInThreeEpochs();
+            stopAndDelete(2, segment);
+            script.start(2);
+            script.records(2, ReplicaFault.CORRUPT);
+            script.isr(1);
+
+            leaderFindsDamage((3L * segment + 4) % RECORDS);
+            script.copyAroundDamage(2);
+
+            assertThat(values(2)).as("without segment %d", segment).isEqualTo(all());
+        }
+    }
+
+    private void stopAndDelete(int id, int segment) throws IOException {
+        Path file = files(id, ".log").get(segment);
+        script.broker(id).cleanStop();
+        script.broker(id).disk().deleteQuietly(file);
     }
 
     /** Epochs begin at the offsets 6 and 10: with a segment, and inside one. */
