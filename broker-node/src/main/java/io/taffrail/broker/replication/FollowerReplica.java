@@ -51,6 +51,13 @@ final class FollowerReplica implements ReplicationTarget {
     private volatile long divergedOffset =
             Long.MAX_VALUE; // kept entries from here on are not the leader's
     private volatile long unrestorableOffset = -1; // log end that no kept entry continues
+
+    /**
+     * End of a shortened leader's log, while this log goes beyond it. The replica then offers only
+     * that part, joins the ISR, and replaces the leader with all of its records (P19).
+     */
+    private volatile Optional<OffsetAndEpoch> offered = Optional.empty(); // set under lock
+
     private volatile PartitionEntry entry;
 
     private volatile long subscription = -1;
@@ -161,6 +168,7 @@ final class FollowerReplica implements ReplicationTarget {
         long end = log.logEndOffset();
         return !log.kept().isEmpty()
                 && entry.hasDamagedLeader()
+                && offered.isEmpty()
                 && end < divergedOffset
                 && end != unrestorableOffset;
     }
@@ -212,8 +220,9 @@ final class FollowerReplica implements ReplicationTarget {
                             state.subscription(),
                             environment.directoryId(),
                             leaderEpoch,
-                            log.logEndOffset(),
-                            lastEpoch(),
+                            offered.map(OffsetAndEpoch::offset).orElse(log.logEndOffset()),
+                            offered.map(end -> OptionalInt.of(end.leaderEpoch()))
+                                    .orElse(lastEpoch()),
                             log.tombstoneHorizon());
         }
         return log.whenDurable(open.logEndOffset()).thenApply(durable -> open);
@@ -255,10 +264,29 @@ final class FollowerReplica implements ReplicationTarget {
                 leadersEpoch.isPresent()
                         ? log.endOfEpoch(leadersEpoch.getAsInt())
                         : Optional.empty();
-        return cut(state.cutOffset(endOffset, own, log.logStartOffset()));
+        long offset = state.cutOffset(endOffset, own, log.logStartOffset());
+        if (offset == endOffset
+                && own.isPresent()
+                && own.get().leaderEpoch() == leadersEpoch.getAsInt()
+                && mayHaveLostEnd(offset)) {
+            offered = Optional.of(new OffsetAndEpoch(offset, leadersEpoch.getAsInt()));
+            return Next.OPEN;
+        }
+        return cut(offset);
+    }
+
+    /** Returns whether the entries from {@code offset} on may be those that the leader has lost. */
+    private boolean mayHaveLostEnd(long offset) {
+        return entry.endOfShortenedLeader().isPresent()
+                && offered.isEmpty()
+                && offset < log.logEndOffset()
+                && log.damage().isEmpty()
+                && (offset >= log.highWatermark()
+                        || state.mayCutCommitted(entry, log.latestEpoch()));
     }
 
     private Next cut(long offset) {
+        offered = Optional.empty();
         if (offset < log.highWatermark() && !state.mayCutCommitted(entry, log.latestEpoch())) {
             contradict(offset);
             return pause();
@@ -329,6 +357,7 @@ final class FollowerReplica implements ReplicationTarget {
         if (!state.isCurrent(subscription)) {
             return Next.FOLLOW;
         }
+        offered = Optional.empty();
         if (lacksCommittedRecords(from)) {
             contradict(from.offset());
             return pause();
@@ -405,6 +434,10 @@ final class FollowerReplica implements ReplicationTarget {
         if (!state.takesRun(run.subscription(), run.leaderEpoch())) {
             return Next.FOLLOW;
         }
+        if (offered.isPresent()) {
+            return cut(
+                    offered.get().offset()); // the leader's log goes on, so the two diverge there
+        }
         FollowerAppendResult result;
         try {
             result = log.appendAsFollower(entries, run.fromOffset(), run.epochBefore());
@@ -414,6 +447,11 @@ final class FollowerReplica implements ReplicationTarget {
         }
         if (!(result instanceof FollowerAppendResult.Appended appended)) {
             return refused(run, result);
+        }
+        if (appended.logEndOffset() >= entry.endOfShortenedLeader().orElse(Long.MAX_VALUE)
+                && mayRestore()) {
+            pause(); // an acknowledgement would make this replica the leader, without its kept end
+            return Next.OPEN;
         }
         makeDurable(appended.logEndOffset());
         return Next.FOLLOW;
@@ -482,6 +520,10 @@ final class FollowerReplica implements ReplicationTarget {
         if (!state.isCurrent(subscription) || !state.isFollowing()) {
             return false;
         }
+        if (Math.max(marks.highWatermark().orElse(0), marks.logStartOffset())
+                > offeredEndOffset()) {
+            return false; // of entries that this log does not share
+        }
         marks.highWatermark().ifPresent(this::highWatermark);
         tombstoneHorizon = marks.tombstoneHorizon();
         advanceLogStart(marks.logStartOffset());
@@ -494,6 +536,10 @@ final class FollowerReplica implements ReplicationTarget {
         }
         caughtUp = true;
         return true;
+    }
+
+    private long offeredEndOffset() {
+        return offered.map(OffsetAndEpoch::offset).orElse(Long.MAX_VALUE);
     }
 
     private void highWatermark(long offset) {
@@ -531,7 +577,10 @@ final class FollowerReplica implements ReplicationTarget {
         // acknowledgement, because it belongs to an old subscription.
         long number = subscription;
         return new Vouched(
-                number, log.durableEndOffset(), log.logStartOffset(), log.compactedEndOffset());
+                number,
+                Math.min(log.durableEndOffset(), offeredEndOffset()),
+                log.logStartOffset(),
+                log.compactedEndOffset());
     }
 
     @Override

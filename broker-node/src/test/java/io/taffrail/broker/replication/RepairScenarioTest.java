@@ -262,6 +262,57 @@ class RepairScenarioTest {
         }
     }
 
+    @Test
+    void p19AReplicaReplacesAShortenedLeaderWithTheRecordsThatThatHasLost() throws IOException {
+        commitInThreeEpochs();
+        script.invariants().mayLose();
+        damageAndRepair(1);
+        leaderLosesItsLastSegment();
+
+        script.follow(2);
+        script.marks(2);
+        script.copyAroundDamage(2);
+        script.records(2, ReplicaFault.NONE);
+        script.replicate(2);
+
+        assertThat(script.broker(1).proposal().orElseThrow().isr()).hasSize(2);
+        script.elect(2, 2);
+        script.replicate(1);
+        assertThat(values(1)).isEqualTo(all());
+        assertThat(values(2)).isEqualTo(all());
+    }
+
+    @Test
+    void p19AReplicaStillTruncatesWhereAShortenedLeaderHasOtherRecords() throws IOException {
+        script = new ReplicationScript(2, Map.of("segment.bytes", "1024"));
+        script.invariants().mayLose();
+        script.elect(2, 1, 2);
+        script.append(2, all().get(0));
+        script.replicate(1);
+        script.append(2, "never committed");
+        script.elect(1, 1);
+        script.minIsr(1);
+        for (String value : all().subList(1, RECORDS)) {
+            script.append(1, value);
+        }
+        leaderLosesItsLastSegment();
+
+        script.follow(2);
+        script.marks(2);
+        assertThat(script.broker(2).log().highWatermark()).isLessThan(2);
+        script.copyAroundDamage(2);
+
+        assertThat(values(2)).isEqualTo(all().subList(0, 9));
+    }
+
+    private void leaderLosesItsLastSegment() throws IOException {
+        stopAndDelete(1, 3);
+        script.start(1);
+        script.records(1, ReplicaFault.CORRUPT);
+        script.recordsShortLog(9);
+        script.elect(1, 1);
+    }
+
     private void stopAndDelete(int id, int segment) throws IOException {
         Path file = files(id, ".log").get(segment);
         script.broker(id).cleanStop();

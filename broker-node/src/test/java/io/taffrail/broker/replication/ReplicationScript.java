@@ -136,6 +136,11 @@ final class ReplicationScript {
         tell(controller.acceptLoss());
     }
 
+    /** Records that the last replica has lost its records from {@code endOffset} on. */
+    void recordsShortLog(long endOffset) throws IOException {
+        tell(controller.shortLog(endOffset));
+    }
+
     void minIsr(int minIsr) throws IOException {
         tell(controller.minIsr(minIsr));
     }
@@ -346,7 +351,10 @@ final class ReplicationScript {
         do {
             before = broker(id).log().logEndOffset();
             follow(id);
-            push(id);
+            Optional<Push> push = read(id);
+            while (push.isPresent() && deliver(id, push.get()) == ReplicationTarget.Next.FOLLOW) {
+                push = read(id);
+            }
         } while (broker(id).log().logEndOffset() != before);
     }
 

@@ -10,6 +10,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.PartitionerType;
+import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.cluster.TopicEntry;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -39,6 +41,7 @@ final class ScriptController {
     private int leaderEpoch = FIRST_EPOCH - 1;
     private int uncleanEpoch;
     private int salvageEpoch;
+    private Optional<PossibleLoss> loss = Optional.empty();
     private int minIsr = 2;
     private List<Integer> isr = List.of();
     private long partitionEpoch;
@@ -102,7 +105,7 @@ final class ScriptController {
                 List.of(),
                 List.of(),
                 uncleanEpoch,
-                Optional.empty(),
+                loss,
                 salvageEpoch);
     }
 
@@ -122,6 +125,13 @@ final class ScriptController {
         salvageEpoch = leaderEpoch + 1;
         faults.remove(leader.orElseThrow());
         return electUncleanly(leader.orElseThrow());
+    }
+
+    List<MetadataChange> shortLog(long endOffset) {
+        loss =
+                Optional.of(
+                        new PossibleLoss(PossibleLoss.Cause.SHORT_LOG, OptionalLong.of(endOffset)));
+        return changed();
     }
 
     List<MetadataChange> minIsr(int newMinIsr) {

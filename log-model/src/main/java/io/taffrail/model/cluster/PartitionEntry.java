@@ -7,6 +7,7 @@ import io.taffrail.model.TopicId;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /**
  * State of a partition in the cluster's metadata. Leaders must take ISR, ELR and min ISR from the
@@ -98,6 +99,17 @@ public record PartitionEntry(
     /** Returns whether the leader's log is damaged. No sound replica is in sync then (P19). */
     public boolean hasDamagedLeader() {
         return leader.isPresent() && hasFault(leader.getAsInt(), ReplicaFault.CORRUPT);
+    }
+
+    /**
+     * Returns an offset at or below the log end of a damaged leader that has lost its last records.
+     * Empty for any other leader.
+     */
+    public OptionalLong endOfShortenedLeader() {
+        return loss.filter(
+                        mark -> hasDamagedLeader() && mark.cause() == PossibleLoss.Cause.SHORT_LOG)
+                .map(mark -> OptionalLong.of(mark.fromOffset().orElse(0)))
+                .orElse(OptionalLong.empty());
     }
 
     /**
