@@ -133,6 +133,9 @@ final class LocalReplica implements LogListener {
 
     void lead(LeaderReplica newLeader) {
         leader = newLeader;
+        if (log.recoveryReport().lostItsEnd()) {
+            log.suspicionReported(); // its log defines the partition now
+        }
     }
 
     void follow(FollowerReplica newFollower) {
@@ -230,11 +233,20 @@ final class LocalReplica implements LogListener {
                         opened == null ? 0 : opened.logEndOffset(),
                         opened != null && said != ReplicaFault.NONE && isShortened(opened)),
                 () -> {
-                    if (opened != null
-                            && (said == ReplicaFault.SUSPECT || said == ReplicaFault.NONE)) {
+                    if (opened != null && endsSuspicion(said, opened)) {
                         opened.suspicionReported();
                     }
                 });
+    }
+
+    /**
+     * Returns whether a log may forget its suspicion once the controller has this report. A lost
+     * end stays marked until the replica is whole or leads, so that commands on its files show the
+     * loss.
+     */
+    private static boolean endsSuspicion(ReplicaFault said, PartitionLog log) {
+        return said == ReplicaFault.NONE
+                || (said == ReplicaFault.SUSPECT && !log.recoveryReport().lostItsEnd());
     }
 
     /**

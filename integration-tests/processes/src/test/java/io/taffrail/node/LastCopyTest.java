@@ -9,6 +9,7 @@ import io.taffrail.cli.Streams;
 import io.taffrail.kafka.GatewaySettings;
 import io.taffrail.kafka.KafkaGateway;
 import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.testsupport.Operation;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
@@ -55,7 +56,9 @@ class LastCopyTest {
         node.cutPower(PowerCut.DROP_ALL_UNSYNCED);
         disk.deleteQuietly(data.resolve("journal"));
         node.start();
-        node.close();
+        node.stop();
+        assertThat(isMarkedAsShort("waits")).isTrue();
+        assertThat(isMarkedAsShort("goes-on")).isFalse();
         node.start();
 
         assertThat(run(0, "cluster accept-loss --all --dry-run"))
@@ -152,6 +155,10 @@ class LastCopyTest {
                     .get(new TopicPartition(topic, 0))
                     .offset();
         }
+    }
+
+    private boolean isMarkedAsShort(String topic) throws IOException {
+        return Suspicion.lossIn(disk, segmentWith(topic, "first").getParent()).isPresent();
     }
 
     private void fill(String topic, String recovery) {
