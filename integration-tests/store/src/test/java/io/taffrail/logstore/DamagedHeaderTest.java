@@ -131,6 +131,8 @@ class DamagedHeaderTest {
         StoredLog stored = new StoredLog(Left.CLOSED);
         stored.disk.flipBit(
                 stored.logFiles().get(0), RecordBatchLayout.LAST_OFFSET_DELTA_POSITION, 0);
+        // With few records, as after compaction, the header is still plausible.
+        stored.disk.flipBit(stored.logFiles().get(0), RecordBatchLayout.RECORD_COUNT_POSITION, 1);
 
         try (LogWalk walk =
                 new LogWalk(new LogFiles(stored.disk, StoredLog.DIRECTORY, PARTITION), 1)) {
