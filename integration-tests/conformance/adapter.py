@@ -4,17 +4,16 @@
 import asyncio
 import base64
 import contextlib
-import inspect
 import json
 import sys
 import threading
-import time
-from collections import defaultdict
+
+import adapter_members
+from adapter_common import IS_ASYNC, HandlerError, at_once, done, emit, in_transaction, sleep
 
 import taffrail
 import taffrail.aio
 
-IS_ASYNC = sys.argv[1] == "asyncio"
 OPTIONS = {
     "compression": "compression",
     "batchBytes": "batch_bytes",
@@ -27,13 +26,7 @@ OPTIONS = {
     "tlsKey": "tls_key",
     "tokenFile": "token_file",
 }
-clients, members, writers, released = {}, {}, {}, defaultdict(threading.Event)
-printing = threading.Lock()
-
-
-def emit(**line):
-    with printing:
-        print(json.dumps(line, default=lambda data: base64.b64encode(data).decode()), flush=True)
+clients, writers = {}, {}
 
 
 def data(text):
@@ -49,43 +42,11 @@ def fields(record):
     }
 
 
-def reported(record):
-    names = ("partition", "offset", "key", "value", "headers")
-    return {name: getattr(record, name) for name in names} | {"timestampMs": record.timestamp_ms}
-
-
 def failure(error):
     if not isinstance(error, taffrail.TaffrailError):
         return {"error": {"reason": "HANDLER", "message": repr(error)}}
     details = {"maybeStored": error.maybe_stored, "metadata": error.metadata}
     return {"error": {"reason": error.reason, "message": str(error)} | details}
-
-
-# Both styles share these coroutines. With threads, they never suspend.
-
-
-async def done(result):
-    return await result if inspect.isawaitable(result) else result
-
-
-async def sleep(seconds):
-    await done(asyncio.sleep(seconds) if IS_ASYNC else time.sleep(seconds))
-
-
-def at_once(coroutine):
-    try:
-        coroutine.send(None)
-    except StopIteration as end:
-        return end.value
-
-
-async def each(records, visit):
-    if IS_ASYNC:
-        async for record in records:
-            await visit(record)
-    else:
-        for record in records:
-            await visit(record)
 
 
 async def send(client, command):
@@ -112,19 +73,6 @@ async def result_of(outcome):
         return failure(error)
 
 
-class HandlerError(ValueError):
-    pass
-
-
-async def in_transaction(producer, work):
-    if IS_ASYNC:
-        async with producer.transaction() as transaction:
-            await work(transaction)
-    else:
-        with producer.transaction() as transaction:
-            await work(transaction)
-
-
 async def transact(client, command):
     if command["writer"] not in writers:
         producer = client.transactional_producer(command["group"], name=command.get("name", ""))
@@ -142,57 +90,6 @@ async def transact(client, command):
 
     with contextlib.suppress(HandlerError):
         await in_transaction(writers[command["writer"]], work)
-
-
-async def transform(producer, output, handle, records):
-    async def work(transaction):
-        for record in records:
-            transaction.send(output, record.value, key=record.key)
-            await handle(record)
-
-    try:
-        await in_transaction(producer, work)
-    except HandlerError:
-        pass
-    except taffrail.TaffrailError as error:
-        if error.reason != "TRANSACTION_ABORTED" and not error.maybe_stored:
-            raise
-
-
-async def consume(client, consumer, command):
-    name, failures = command["member"], []
-
-    async def handle(record):
-        if record.value == b"poison" or (record.value == b"flaky" and not failures):
-            failures.append(record)
-            emit(event="failed", member=name, record=reported(record))
-            raise HandlerError("cannot handle this")
-        if record.value == b"hold" or "holdAll" in command:
-            emit(event="held", member=name, record=reported(record))
-            while not released[name].is_set():
-                await sleep(0.01)
-        elif record.value == b"commit":
-            await done(consumer.commit())
-        if "handlerMs" in command:
-            await sleep(command["handlerMs"] / 1000)
-        emit(event="done", member=name, record=reported(record))
-
-    if retry := command.get("retry"):
-        handler = handle if IS_ASYNC else lambda record: at_once(handle(record))
-        terms = {"backoff": retry["backoffMs"] / 1000, "dead_letter": retry.get("deadLetter")}
-        await done(consumer.run(handler, attempts=retry["attempts"], **terms))
-        return
-    try:
-        if output := command.get("output"):
-            producer = client.transactional_producer(consumer, name=command.get("name", ""))
-            if "name" in command:
-                await done(producer.fence())
-            await each(consumer.batches(), lambda batch: transform(producer, output, handle, batch))
-        else:
-            await each(consumer, handle)
-    finally:
-        if IS_ASYNC:  # otherwise, the event loop closes the generator a moment later
-            await consumer.close()
 
 
 async def administer(client, op, name):
@@ -217,7 +114,8 @@ async def administer(client, op, name):
 
 async def carry_out(command):
     op, topic, client = command["op"], command.get("topic"), clients.get(command.get("client"))
-    member = members.get(command.get("member"))
+    if adapter_members.takes(command):
+        return await adapter_members.carry_out(client, command)
     match op:
         case "connect":
             given = command["options"].items()
@@ -234,23 +132,6 @@ async def carry_out(command):
             return (await done(client.append(topic, records, expected_offset=offset)))._asdict()
         case "transact":
             await transact(client, command)
-        case "read":
-            records = []
-            reader = client.read(topic, command.get("start", "earliest"), until_end=True)
-            await each(reader, lambda record: done(records.append(reported(record))))
-            return {"records": records}
-        case "consume":
-            await consume(client, member, command)
-        case "stop":
-            member.stop()
-        case "release":
-            released[command["member"]].set()
-        case "pause" | "resume":
-            assert getattr(member, op)(topic, command["partition"])
-        case "commit":
-            await done(member.commit())
-        case "seek":
-            assert member.seek(topic, command["partition"], command["offset"])
         case "resources":
             names = [thread.name for thread in threading.enumerate()]
             others = ("Main", "adapter", "Dummy")  # the last are Python's notes of threads in C
@@ -271,12 +152,7 @@ def main():
     threading.Thread(target=loop.run_forever, name="adapter", daemon=True).start()
     for command in map(json.loads, sys.stdin):
         if command["op"] == "consume":  # here, so that the next command finds the member
-            members[command["member"]] = clients[command["client"]].consume(
-                command["topic"],
-                command["group"],
-                auto_commit="manual" not in command and "output" not in command,
-                rejoin_timeout=command.get("rejoinTimeoutMs", 0) / 1000,
-            )
+            adapter_members.create(clients[command["client"]], command)
         work = reply(command)
         if IS_ASYNC:
             asyncio.run_coroutine_threadsafe(work, loop)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from google.rpc import code_pb2, error_details_pb2, status_pb2
 
-from taffrail import _checksum, _errors, _profile, _records
+from taffrail import _checksum, _errors, _profile, _received, _records
 from taffrail.v1.group_service_pb2 import ConsumeOpen, ConsumeResponse
 from taffrail.v1.log_service_pb2 import FetchResponse
 from taffrail.v1.records_pb2 import RecordBatch
@@ -47,7 +47,7 @@ class VectorsTest(unittest.TestCase):
                 data = (unhex(each["key"]), unhex(each["value"]), headers, time_ms)
                 expected.append((header["base_offset"] + delta, *data))
             batches = FetchResponse.FromString(unhex(vector["entry_hex"])).batches
-            self.assertEqual(expected, [r[2:7] for r in _records.decode("t", 0, batches)])
+            self.assertEqual(expected, [r[2:7] for r in _received.decode("t", 0, batches)])
 
     def test_a_changed_bit_is_retried_once(self) -> None:
         for vector in vectors("batches.json")["batches"]:
@@ -64,7 +64,7 @@ class VectorsTest(unittest.TestCase):
 
     def test_unknown_fields_are_skipped(self):
         batch = RecordBatch(record_count=1, records=bytes.fromhex("0a081201763a017840011001"))
-        self.assertEqual([b"v"], [r.value for r in _records.decode("t", 0, [batch])])
+        self.assertEqual([b"v"], [r.value for r in _received.decode("t", 0, [batch])])
 
     def test_errors(self):
         rows = vectors("errors.json")["errors"]

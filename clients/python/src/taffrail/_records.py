@@ -3,13 +3,11 @@
 
 import struct
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from itertools import repeat
-from typing import Any, NamedTuple, TypeAlias, overload
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Any, NamedTuple, TypeAlias
 
 import cramjam
 
-from taffrail._columns import Columns, columns
 from taffrail.v1 import records_pb2 as wire
 
 Data: TypeAlias = bytes | str
@@ -95,61 +93,18 @@ def murmur2(key: bytes) -> int:
 
 
 _Coder: TypeAlias = Callable[[bytes], Any]
-_CODECS: dict[str, tuple[wire.Compression, _Coder, _Coder]] = {
-    "gzip": (wire.COMPRESSION_GZIP, cramjam.gzip.compress, cramjam.gzip.decompress),
-    "snappy": (wire.COMPRESSION_SNAPPY, cramjam.snappy.compress_raw, cramjam.snappy.decompress_raw),
-    "lz4": (wire.COMPRESSION_LZ4, cramjam.lz4.compress, cramjam.lz4.decompress),
-    "zstd": (wire.COMPRESSION_ZSTD, cramjam.zstd.compress, cramjam.zstd.decompress),
+_CODECS: dict[str, tuple[wire.Compression, _Coder]] = {
+    "gzip": (wire.COMPRESSION_GZIP, cramjam.gzip.compress),
+    "snappy": (wire.COMPRESSION_SNAPPY, cramjam.snappy.compress_raw),
+    "lz4": (wire.COMPRESSION_LZ4, cramjam.lz4.compress),
+    "zstd": (wire.COMPRESSION_ZSTD, cramjam.zstd.compress),
 }
-_DECOMPRESSORS = {number: decompress for number, _, decompress in _CODECS.values()}
-ACCEPTED = list(_DECOMPRESSORS)
 
 
 def compress(plain: bytes, codec: str) -> tuple[wire.Compression, bytes]:
     """Returns the records unchanged if they would grow, so that a batch stays within its limit."""
     if codec in _CODECS:
-        number, compressor, _ = _CODECS[codec]
+        number, compressor = _CODECS[codec]
         if len(compressed := compressor(plain)) < len(plain):
             return number, bytes(compressed)
     return wire.COMPRESSION_NONE, plain
-
-
-class Received(Sequence[Record]):
-    """Records of a response, as one list for each field.
-
-    A `Record` is made when it is needed. A buffer of them would keep the garbage collector busy
-    for a third of a consumer's time.
-    """
-
-    def __init__(self, fields: list[list[Any]]) -> None:
-        self._fields = fields
-
-    def __len__(self) -> int:
-        return len(self._fields[0])
-
-    def __iter__(self) -> Iterator[Record]:
-        rows = zip(*self._fields, strict=True)
-        return map(tuple.__new__, repeat(Record), rows)  # no Python code for each record
-
-    @overload
-    def __getitem__(self, index: int) -> Record: ...
-    @overload
-    def __getitem__(self, index: slice) -> "Received": ...
-    def __getitem__(self, index: int | slice) -> "Record | Received":
-        picked: list[Any] = [field[index] for field in self._fields]
-        return Received(picked) if isinstance(index, slice) else Record._make(picked)
-
-
-def decode(topic: str, partition: int, batches: Iterable[wire.RecordBatch]) -> Received:
-    fields: list[list[Any]] = [[] for _ in Record._fields]
-    for batch in batches:
-        plain = batch.records
-        if batch.compression > wire.COMPRESSION_NONE:
-            plain = bytes(_DECOMPRESSORS[batch.compression](plain))
-        own = columns(batch, plain)
-        count = len(own[0])
-        place: Columns = [topic] * count, [partition] * count
-        leader: Columns = [batch.append_time_ms] * count, [batch.leader_epoch] * count
-        for field, more in zip(fields, (*place, *own, *leader), strict=True):
-            field.extend(more)
-    return Received(fields)

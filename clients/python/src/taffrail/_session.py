@@ -2,17 +2,16 @@
 """Parts of a client that do not depend on the way it waits."""
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any, cast
 
 from taffrail import _errors, _profile
 from taffrail._connection import Connection
 from taffrail._errors import TaffrailError
-from taffrail._inbox import Inbox
+from taffrail._members import Controls, Members
 from taffrail._producer import Producer
-from taffrail._settings import MemberOptions, Options, Settings, Start, Topics, start_position
-from taffrail._subscription import Subscription
+from taffrail._settings import Options, Settings, Start, start_position
 from taffrail._transactions import Writer
 from taffrail._waiting import Process, Steps, in_thread, result_of
 from taffrail.v1 import admin_service_pb2 as admin
@@ -34,7 +33,7 @@ class Session:
         self._settings = Settings(**rest)
         self.connection = Connection(profile, self._settings.request_timeout)
         self.producer = Producer(self.connection, self._settings)
-        self._subscriptions: set[Subscription] = set()
+        self.members = Members(self.connection, self._settings.request_timeout, "taffrail-python")
         self._writers: set[Writer] = set()
 
     def open(self) -> Steps[None]:
@@ -50,8 +49,7 @@ class Session:
         if Process.forks != self.connection.forks:
             return
         try:
-            for subscription in list(self._subscriptions):
-                subscription.stop()
+            yield from self.members.close()
             self.producer.refuse_records()
             try:
                 yield from self.producer.flush()
@@ -64,40 +62,10 @@ class Session:
             self.producer.stop()
 
     def _leave(self) -> Steps[None]:
-        for subscription in list(self._subscriptions):
-            yield from subscription.close()
         for writer in list(self._writers):
             yield from writer.close()
 
     # Records
-
-    def member(self, topics: Topics, group: str, options: MemberOptions) -> Subscription:
-        if unknown := options.keys() - MemberOptions.__optional_keys__:
-            raise TypeError(f"consume() has no option {unknown.pop()!r}")
-        membership = groups.Membership(
-            group_id=group,
-            topics=[topics] if isinstance(topics, str) else topics,
-            start=start_position(options.get("start", "earliest")),
-            member_id=options.get("member_id"),
-            rejoin_timeout_ms=int(options.get("rejoin_timeout", 0) * 1000),
-            release_timeout_ms=int(options.get("release_timeout", 0) * 1000),
-            client_id="taffrail-python",
-        )
-        terms = groups.ConsumeOpen(membership=membership)
-        return self._subscribe(terms, options.get("auto_commit", True))
-
-    def reader(
-        self, topic: str, start: Start, until_end: bool, partitions: Sequence[int]
-    ) -> Subscription:
-        reader = groups.TopicReader(
-            topic=topic, start=start_position(start), until_end=until_end, partitions=partitions
-        )
-        terms = groups.ConsumeOpen(reader=reader)
-        return self._subscribe(terms, False)
-
-    def _subscribe(self, terms: groups.ConsumeOpen, auto_commit: bool) -> Subscription:
-        timeout = self._settings.request_timeout
-        return Subscription(self.connection, terms, auto_commit, timeout, self._subscriptions)
 
     def writer(self, group: "str | Controls", name: str, timeout: float) -> Writer:
         if not 0.001 <= timeout <= 900:
@@ -175,32 +143,3 @@ class Session:
 
     def delete_group(self, group: str) -> Steps[None]:
         yield from self._call(groups.DeleteGroupRequest(group_id=group), True)
-
-
-class Controls:
-    """Methods of a consumer that never wait. Any thread may call them."""
-
-    _subscription: Subscription
-
-    def assignment(self) -> list[tuple[str, int]]:
-        """Returns the topics and numbers of the partitions that this member reads."""
-        return self._subscription.assignment()
-
-    def pause(self, topic: str, partition: int) -> bool:
-        """Holds back a partition's records. Returns False if this member does not have it."""
-        return self._subscription.change(topic, partition, Inbox.pause)
-
-    def resume(self, topic: str, partition: int) -> bool:
-        """Ends a pause. It also ends when the partition moves or the group is reset."""
-        return self._subscription.change(topic, partition, Inbox.resume)
-
-    def seek(self, topic: str, partition: int, offset: int) -> bool:
-        """Continues a partition at an offset. The group's committed position never moves back."""
-        self._subscription.refuse_with_transactions("seek")
-        if not 0 <= offset < 1 << 63:
-            raise ValueError(f"the offset must not be negative, but is {offset}")
-        return self._subscription.change(topic, partition, lambda to, each: to.seek(each, offset))
-
-    def stop(self) -> None:
-        """Ends the loop after the current record. Safe in a signal handler."""
-        self._subscription.stop()

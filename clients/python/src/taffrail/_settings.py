@@ -32,16 +32,6 @@ class Options(TypedDict, total=False):
     connect_timeout: float
 
 
-class MemberOptions(TypedDict, total=False):
-    """Options of `consume`. The README describes them. Times are in seconds."""
-
-    start: Start
-    auto_commit: bool
-    member_id: str
-    rejoin_timeout: float
-    release_timeout: float
-
-
 @dataclass(frozen=True)
 class Settings:
     compression: Compression = "none"

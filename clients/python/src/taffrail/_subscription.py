@@ -14,7 +14,8 @@ from taffrail import _checksum, _errors
 from taffrail._connection import MAX_MESSAGE_BYTES, Connection, backoff
 from taffrail._errors import TaffrailError
 from taffrail._inbox import Chunk, Inbox, Partition, Span
-from taffrail._records import ACCEPTED, Record, decode
+from taffrail._received import ACCEPTED, decode
+from taffrail._records import Record
 from taffrail._waiting import Process, Signal, Steps, start_thread
 from taffrail.v1 import group_service_pb2 as api
 from taffrail.v1 import log_service_pb2 as log

@@ -2,20 +2,18 @@
 """Client for asyncio. It has the names of `taffrail.Client`, which describes them."""
 
 import contextlib
-import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Generator, Mapping, Sequence
+from collections.abc import AsyncIterator, Generator, Mapping, Sequence
 from typing import Self, Unpack
 
 import grpc
 
-from taffrail._inbox import Chunk
+from taffrail._aio_consumer import Consumer, Reader
+from taffrail._members import MemberOptions
 from taffrail._outbox import Batch
 from taffrail._producer import Producer
-from taffrail._records import Data, Headers, NewRecord, Record, Stored, prepare
-from taffrail._retries import Retries
-from taffrail._session import Controls, Session
-from taffrail._settings import MemberOptions, Options, Start, Topics
-from taffrail._subscription import TURN_SECONDS, Subscription
+from taffrail._records import Data, Headers, NewRecord, Stored, prepare
+from taffrail._session import Session
+from taffrail._settings import Options, Start, Topics
 from taffrail._transactions import Transaction, Writer
 from taffrail._waiting import run_async
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
@@ -47,82 +45,6 @@ class Delivery:
 
     async def result(self, timeout: float | None = None) -> Stored:
         return await run_async(self._producer.result(self._batch, self._index, timeout))
-
-
-class Reader:
-    """Records for one loop. Leaving the loop closes the reader."""
-
-    def __init__(self, subscription: Subscription) -> None:
-        self._subscription = subscription
-
-    async def __aiter__(self) -> AsyncIterator[Record]:
-        clock = time.monotonic
-        try:
-            while chunk := await run_async(self._subscription.next_chunk()):
-                until = clock() + TURN_SECONDS
-                for record in chunk.records:
-                    chunk.given += 1
-                    yield record
-                    chunk.done += 1
-                    if chunk.interrupted or clock() > until:
-                        break
-        finally:
-            await self.close()
-
-    async def batches(self, max_records: int | None = None) -> AsyncIterator[list[Record]]:
-        try:
-            while chunk := await run_async(self._subscription.next_chunk()):
-                yield self._subscription.give(chunk, max_records)
-                chunk.done = chunk.given
-        finally:
-            await self.close()
-
-    async def close(self) -> None:
-        await run_async(self._subscription.close())
-
-
-class Consumer(Reader, Controls):
-    """Member of a group. It joins when the loop begins."""
-
-    def __init__(self, subscription: Subscription, producer: Producer) -> None:
-        super().__init__(subscription)
-        self._producer = producer
-
-    async def commit(self) -> None:
-        await run_async(self._subscription.commit())
-
-    async def run(
-        self,
-        handler: Callable[[Record], Awaitable[object]],
-        *,
-        attempts: int = 3,
-        backoff: float = 1.0,
-        dead_letter: str | None = None,
-    ) -> None:
-        retries = Retries(self._subscription, self._producer, attempts, backoff, dead_letter)
-        try:
-            await run_async(retries.check())
-            while chunk := await run_async(self._subscription.next_chunk()):
-                until = time.monotonic() + TURN_SECONDS
-                while chunk.goes_on(until - time.monotonic()):
-                    await _handle(handler, chunk, retries)
-        finally:
-            await self.close()
-
-
-async def _handle(
-    handler: Callable[[Record], Awaitable[object]], chunk: Chunk, retries: Retries
-) -> None:
-    chunk.given = chunk.done + 1
-    for attempt in range(1, retries.attempts + 1):
-        try:
-            await handler(chunk.records[chunk.done])
-        except Exception as error:
-            if not await run_async(retries.after_failure(chunk, attempt, error)):
-                return
-        else:
-            chunk.done += 1
-            return
 
 
 class TransactionalProducer:
@@ -196,7 +118,7 @@ class Client:
         await run_async(self._producer.flush())
 
     def consume(self, topics: Topics, group: str, **options: Unpack[MemberOptions]) -> Consumer:
-        return Consumer(self._session.member(topics, group, options), self._producer)
+        return Consumer(self._session.members.member(topics, group, options), self._producer)
 
     def transactional_producer(
         self, group: str | Consumer, *, name: str = "", timeout: float = 10
@@ -211,7 +133,7 @@ class Client:
         until_end: bool = False,
         partitions: Sequence[int] = (),
     ) -> Reader:
-        return Reader(self._session.reader(topic, start, until_end, partitions))
+        return Reader(self._session.members.reader(topic, start, until_end, partitions))
 
     async def create_topic(
         self,
