@@ -13,6 +13,7 @@ import io.taffrail.cli.kafka.KafkaGatewayCommand;
 import io.taffrail.cli.log.LogCommand;
 import io.taffrail.cli.node.DevClusterCommand;
 import io.taffrail.cli.node.ServerCommand;
+import io.taffrail.cli.node.TestNodeCommand;
 import io.taffrail.cli.quickstart.QuickstartCommand;
 import io.taffrail.cli.records.ConsumeCommand;
 import io.taffrail.cli.records.ProduceCommand;
@@ -100,6 +101,7 @@ public final class Main {
         commands.put("quickstart", () -> new QuickstartCommand(streams, main));
         commands.put("server", () -> new ServerCommand(streams));
         commands.put("dev-cluster", () -> new DevClusterCommand(streams, main));
+        commands.put("test-node", () -> new TestNodeCommand(streams));
         commands.put("topic", () -> TopicCommand.commandLine(streams, connection));
         commands.put("produce", () -> new ProduceCommand(streams, connection));
         commands.put("consume", () -> new ConsumeCommand(streams, connection));

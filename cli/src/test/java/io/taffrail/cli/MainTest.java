@@ -69,6 +69,7 @@ class MainTest {
                         List.of("quickstart"),
                         List.of("server"),
                         List.of("dev-cluster"),
+                        List.of("test-node"),
                         List.of("console"),
                         List.of("produce"),
                         List.of("consume"),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.core.joran.spi.JoranException;
@@ -12,6 +13,13 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
 /** Logging of a node: one line for each event, on stderr. */
 final class Logging {
     private Logging() {}
+
+    static void hideBelowWarnings() {
+        LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
+        context.getLoggerList().stream()
+                .filter(logger -> logger.isInfoEnabled())
+                .forEach(logger -> logger.setLevel(Level.WARN));
+    }
 
     /** Sets the format, and replaces the logging configuration from before. */
     static void configure(LogFormat format) {

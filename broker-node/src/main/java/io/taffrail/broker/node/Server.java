@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,19 +49,40 @@ public final class Server {
             List<String> sets,
             Map<String, String> environment,
             CompletableFuture<Integer> ending) {
+        return load(configFile, sets, environment)
+                .map(config -> run(config, ending, node -> {}))
+                .orElse(EXIT_USAGE);
+    }
+
+    /**
+     * Runs a node that has only these settings, and logs only warnings and errors.
+     *
+     * @param started called on this thread when the node listens, which is before it is ready
+     */
+    public static int runQuietly(
+            List<String> sets, CompletableFuture<Integer> ending, Consumer<Node> started) {
+        Optional<NodeConfig> config = load(Optional.empty(), sets, Map.of());
+        Logging.hideBelowWarnings();
+        return config.map(valid -> run(valid, ending, started)).orElse(EXIT_USAGE);
+    }
+
+    /** Prepares the process for a configuration. Prints the errors of an invalid one. */
+    private static Optional<NodeConfig> load(
+            Optional<Path> configFile, List<String> sets, Map<String, String> environment) {
         NameLookups.forgetSoon();
         NodeConfig config;
         try {
             config = NodeConfig.load(configFile, environment, sets);
         } catch (ConfigException e) {
             System.err.println(e.getMessage());
-            return EXIT_USAGE;
+            return Optional.empty();
         }
         Logging.configure(config.logFormat());
-        return run(config, ending);
+        return Optional.of(config);
     }
 
-    private static int run(NodeConfig config, CompletableFuture<Integer> ending) {
+    private static int run(
+            NodeConfig config, CompletableFuture<Integer> ending, Consumer<Node> started) {
         StopSignals.listen(count -> onSignal(count, ending));
         AtomicReference<String> deathCause = new AtomicReference<>();
         // A task that may fail without harm catches its own exceptions. An exception or error that
@@ -80,6 +102,7 @@ public final class Server {
                     config.nodeId(),
                     node.apiAddress(),
                     node.httpAddress());
+            started.accept(node);
             int exitCode = ending.join();
             haltIfItHangs();
             if (exitCode == EXIT_OK) {

@@ -53,14 +53,19 @@ public final class ServerCommand implements Callable<Integer> {
     public Integer call() {
         CompletableFuture<Integer> ending = new CompletableFuture<>();
         if (stopWithStdin) {
-            Thread watch = new Thread(() -> completeAtEndOfStdin(ending), "stdin");
-            watch.setDaemon(true);
-            watch.start();
+            endWithStdin(streams, ending);
         }
         return Server.run(Optional.ofNullable(config), sets, System.getenv(), ending);
     }
 
-    private void completeAtEndOfStdin(CompletableFuture<Integer> ending) {
+    /** Starts a thread that stops the node cleanly at the end of stdin. */
+    static void endWithStdin(Streams streams, CompletableFuture<Integer> ending) {
+        Thread watch = new Thread(() -> completeAtEndOfStdin(streams, ending), "stdin");
+        watch.setDaemon(true);
+        watch.start();
+    }
+
+    private static void completeAtEndOfStdin(Streams streams, CompletableFuture<Integer> ending) {
         try {
             streams.in().transferTo(OutputStream.nullOutputStream());
         } catch (IOException e) {
