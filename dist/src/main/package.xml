@@ -60,8 +60,14 @@
         <include>python/src/**/py.typed</include>
         <include>go/**</include>
         <include>node/*.json</include>
+        <include>node/pack.mjs</include>
         <include>node/src/**</include>
+        <include>examples/**</include>
       </includes>
+      <excludes>
+        <exclude>**/node_modules/**</exclude>
+        <exclude>**/__pycache__/**</exclude>
+      </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
