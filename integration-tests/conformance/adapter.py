@@ -4,9 +4,13 @@
 import asyncio
 import base64
 import contextlib
+import functools
 import json
+import logging
 import sys
 import threading
+import time
+from pathlib import Path
 
 import adapter_members
 from adapter_common import IS_ASYNC, HandlerError, at_once, done, emit, in_transaction, sleep
@@ -25,8 +29,47 @@ OPTIONS = {
     "tlsCert": "tls_cert",
     "tlsKey": "tls_key",
     "tokenFile": "token_file",
+    "lingerMs": "linger",
+    "waitForBroker": "wait_for_broker",
+    "clientId": "client_id",
+    "tlsCaPem": "tls_ca_pem",
+    "tlsCertPem": "tls_cert_pem",
+    "tlsKeyPem": "tls_key_pem",
 }
-clients, writers = {}, {}
+clients, writers, logged = {}, {}, []
+
+
+class Recorder(logging.StreamHandler):
+    def emit(self, record):
+        logged.append(self.format(record))
+        super().emit(record)
+
+
+@functools.cache
+def set_up_tracing():
+    from opentelemetry import trace
+    from opentelemetry.sdk.trace import TracerProvider
+
+    trace.set_tracer_provider(TracerProvider())
+
+
+def within_trace(command):
+    if "traceparent" not in command:
+        return contextlib.nullcontext()
+    from opentelemetry import propagate, trace
+
+    return trace.use_span(trace.get_current_span(propagate.extract(command)))
+
+
+async def connect(bootstrap, given):
+    if given.pop("traced", False):
+        set_up_tracing()
+    path = given.pop("tokenFrom", None)
+    options = {OPTIONS[k]: v / 1000 if k.endswith("Ms") else v for k, v in given.items()}
+    if path:
+        read = Path(path).read_text
+        options["token"] = (lambda: done(read())) if IS_ASYNC else read
+    return await done((taffrail.aio if IS_ASYNC else taffrail).connect(bootstrap, **options))
 
 
 def data(text):
@@ -49,20 +92,42 @@ def failure(error):
     return {"error": {"reason": error.reason, "message": str(error)} | details}
 
 
+async def send_one(client, command, record, buffer):
+    """Returns a delivery, a failure, or a dictionary that the callback fills later."""
+    terms, report, since = fields(record), {}, time.monotonic()
+
+    def on_delivery(stored, error):
+        after = {"afterMs": int((time.monotonic() - since) * 1000)}
+        report.update((failure(error) if error else stored._asdict()) | after)
+
+    if command.get("callbacks"):
+        terms["on_delivery"] = on_delivery
+    if command.get("overlapping"):
+        buffer[:], terms["value"] = record["text"].encode(), buffer
+    try:
+        sent = await done(client.send(command["topic"], partition=record.get("partition"), **terms))
+    except taffrail.TaffrailError as error:
+        on_delivery(None, error)
+        return report
+    return report if command.get("callbacks") else sent
+
+
 async def send(client, command):
-    outcomes = []
+    outcomes, buffer = [], bytearray()
     for record in command["records"]:
-        try:
-            sent = client.send(
-                command["topic"], partition=record.get("partition"), **fields(record)
-            )
-            outcomes.append(await done(sent))
-        except taffrail.TaffrailError as error:
-            outcomes.append(failure(error))
+        sending = send_one(client, command, record, buffer)
+        if IS_ASYNC and command.get("overlapping"):
+            outcomes.append(asyncio.create_task(sending))
+            await sleep(0)
+        else:
+            outcomes.append(await sending)
         if "pauseMs" in command:
             await sleep(command["pauseMs"] / 1000)
+    outcomes = [await done(outcome) for outcome in outcomes]
     if not command.get("wait", True):
-        return {"results": [outcome for outcome in outcomes if isinstance(outcome, dict)]}
+        return {"results": [each for each in outcomes if isinstance(each, dict) and each]}
+    while {} in outcomes:
+        await sleep(0.01)
     return {"results": [await result_of(outcome) for outcome in outcomes]}
 
 
@@ -118,12 +183,14 @@ async def carry_out(command):
         return await adapter_members.carry_out(client, command)
     match op:
         case "connect":
-            given = command["options"].items()
-            options = {OPTIONS[k]: v / 1000 if k.endswith("Ms") else v for k, v in given}
-            connect = taffrail.aio.connect if IS_ASYNC else taffrail.connect
-            clients[command["client"]] = await done(connect(command["bootstrap"], **options))
-        case "close":
-            await done(client.close())
+            clients[command["client"]] = await connect(command["bootstrap"], command["options"])
+        case "flush" | "close":
+            timeout = command["timeoutMs"] / 1000 if "timeoutMs" in command else None
+            await done(getattr(client, op)(timeout))
+        case "stats":
+            return client.stats()
+        case "log":
+            return {"lines": [logged.pop(0) for _ in range(len(logged))]}
         case "send":
             return await send(client, command)
         case "append":
@@ -142,15 +209,20 @@ async def carry_out(command):
 
 async def reply(command):
     try:
-        emit(id=command["id"], **(await carry_out(command) or {}))
+        with within_trace(command):
+            emit(id=command["id"], **(await carry_out(command) or {}))
     except Exception as error:
         emit(id=command["id"], **failure(error))
 
 
 def main():
+    logging.getLogger("taffrail").addHandler(Recorder())
+    logging.getLogger("taffrail").setLevel(logging.INFO)
     loop = asyncio.new_event_loop()
     threading.Thread(target=loop.run_forever, name="adapter", daemon=True).start()
     for command in map(json.loads, sys.stdin):
+        if command["op"] == "exit":
+            return
         if command["op"] == "consume":  # here, so that the next command finds the member
             adapter_members.create(clients[command["client"]], command)
         work = reply(command)

@@ -6,6 +6,8 @@ import unittest
 from google.rpc import code_pb2, error_details_pb2
 
 from taffrail import TaffrailError
+from taffrail._entries import Extra, Gate, Ticket
+from taffrail._intake import Intake
 from taffrail._outbox import Identity, Outbox
 from taffrail._records import prepare
 from taffrail._settings import Settings
@@ -20,7 +22,9 @@ class OutboxTest(unittest.TestCase):
 
     def add(self, count):
         records = [prepare("v", None, None, 0)] * count
-        return self.outbox.add_all(self.outbox.topics["t"], records, 0, None, 0)
+        entry = Ticket(), "t", records[0], 0, Extra(whole=records)
+        self.outbox.add_whole(self.outbox.topics["t"], entry, 0)
+        return entry[0]._batch
 
     def open_and_send(self):
         [opening], _ = self.outbox.take(10)
@@ -66,3 +70,66 @@ class OutboxTest(unittest.TestCase):
         self.forget_producer()
         self.assertTrue(doubtful.error.maybe_stored)
         self.assertEqual([(1, 0)], self.open_and_send())
+
+    def test_each_record_gets_about_its_own_delivery_timeout(self) -> None:
+        self.add(1)
+        self.open_and_send()  # and the broker never answers
+        pending, ages = {}, []
+        for now in (tenths / 10 for tenths in range(1_300)):
+            entry = new_entry("v")
+            self.outbox.add(self.outbox.topics["t"], [entry], now, now)
+            pending[entry[0]] = now
+            self.outbox.take(now)
+            self.outbox.expire(now)
+            ages += [now - pending.pop(each) for each in list(pending) if each._batch.done]
+        self.assertGreater(min(ages), 120)
+        self.assertLess(max(ages), 124)
+
+
+def new_entry(value: str, gate: Gate | None = None):
+    return Ticket(), "t", prepare(value, None, None, 0), 0, gate and Extra(gate=gate)
+
+
+class IntakeTest(unittest.TestCase):
+    def setUp(self) -> None:
+        settings, self.done = Settings(buffer_bytes=200), []
+        self.outbox = Outbox(settings, self.done.append)
+        self.intake = Intake(settings, self.outbox)
+
+    def call(self, value: str, now: float = 0) -> Gate:
+        self.intake.admit([new_entry(value, gate := Gate())], 0, now, now)
+        return gate
+
+    def describe(self, now: float = 0, limit: int = 1_000) -> None:
+        self.outbox.learn("t", "id", 1, limit, now)
+        self.intake.on_described("t", now)
+
+    def buffered(self) -> bytes:
+        return b"".join(each[1][:1] for batch in self.outbox.pending() for each in batch.records)
+
+    def test_a_small_record_waits_behind_a_large_one_until_that_is_withdrawn(self) -> None:
+        self.describe()
+        _, large, small = map(self.call, ("a", "b" * 160, "c"))
+        self.assertEqual(([], b"a"), (small.verdicts, self.buffered()))
+        large.decide(TaffrailError("withdrawn", "CANCELLED"))
+        self.intake.expire(None, 0)
+        self.call("d")
+        self.assertEqual(b"acd", self.buffered())
+        self.assertEqual([0], [batch.count for batch in self.done], "no record counts as dropped")
+
+    def test_records_wait_in_order_while_a_limit_is_looked_up_again(self) -> None:
+        self.describe(limit=130)
+        self.call("a" * 50, now=10)
+        self.intake.admit([new_entry("b")], 0, 10, 10)
+        self.describe(now=10)
+        self.assertEqual(b"ab", self.buffered())
+
+    def test_an_outage_buffers_within_the_limits_of_size_and_time(self) -> None:
+        gates = [self.call(letter * 60, now) for now, letter in enumerate("abc")]
+        self.intake.accept_held(True, 2)
+        self.assertEqual([[None], [None], []], [gate.verdicts for gate in gates])
+        self.intake.expire(None, 120.5)
+        self.assertEqual(["DEADLINE_EXCEEDED"], [batch.error.reason for batch in self.done])
+        self.describe(120.5)
+        self.intake.admit([], 0, 120.5, 120.5)
+        self.assertEqual(b"bc", self.buffered())

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from google.rpc import code_pb2, error_details_pb2, status_pb2
 
-from taffrail import _checksum, _errors, _profile, _received, _records
+from taffrail import _checksum, _errors, _hashing, _profile, _received
 from taffrail.v1.group_service_pb2 import ConsumeOpen, ConsumeResponse
 from taffrail.v1.log_service_pb2 import FetchResponse
 from taffrail.v1.records_pb2 import RecordBatch
@@ -35,7 +35,7 @@ def error_of(reason, code, retriable=False):
 class VectorsTest(unittest.TestCase):
     def test_hashes(self):
         for vector in vectors("hashes.json")["keys"]:
-            self.assertEqual(vector["hash"], _records.murmur2(unhex(vector["key"])))
+            self.assertEqual(vector["hash"], _hashing.murmur2(unhex(vector["key"])))
 
     def test_batches(self):
         for vector in vectors("batches.json")["batches"]:

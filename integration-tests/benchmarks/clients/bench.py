@@ -10,7 +10,11 @@ from pathlib import Path
 
 library, mode, address, topic = sys.argv[1:5]
 size, count = map(int, sys.argv[5:7])
-keys = [f"customer-{number}".encode() for number in range(10_000)]
+if mode == "produce-new-keys":  # each has the length of a UUID
+    mode, keys = "produce", tuple(random.randbytes(18).hex().encode() for _ in range(count))
+else:
+    keys = tuple(f"customer-{number}".encode() for number in range(10_000))
+distinct = len(keys)
 value = random.randbytes(size)
 warm = count // 5
 failures: list[object] = []
@@ -41,7 +45,7 @@ def with_taffrail() -> None:
         if mode == "produce":
             for part in phases():
                 for number in part:
-                    client.send(topic, value, key=keys[number % 10_000])
+                    client.send(topic, value, key=keys[number % distinct])
                 client.flush()
             return
         seen = 0
@@ -57,7 +61,7 @@ async def with_taffrail_aio() -> None:
         if mode == "produce":
             for part in phases():
                 for number in part:
-                    await client.send(topic, value, key=keys[number % 10_000])
+                    await client.send(topic, value, key=keys[number % distinct])
                 await client.flush()
             return
         seen = 0
@@ -74,7 +78,7 @@ async def with_aiokafka() -> None:
         async with AIOKafkaProducer(bootstrap_servers=address, **settings) as producer:
             for part in phases():
                 for number in part:
-                    await producer.send(topic, value, key=keys[number % 10_000])
+                    await producer.send(topic, value, key=keys[number % distinct])
                 await producer.flush()
         return
     terms = {"bootstrap_servers": address, "group_id": topic, "auto_offset_reset": "earliest"}
@@ -98,7 +102,7 @@ def with_confluent_kafka() -> None:
             for number in part:
                 while True:
                     try:
-                        producer.produce(topic, value, keys[number % 10_000])
+                        producer.produce(topic, value, keys[number % distinct])
                         break
                     except BufferError:
                         producer.poll(0.005)

@@ -3,22 +3,33 @@
 
 from taffrail._client import Client, Delivery, TransactionalProducer, connect
 from taffrail._consumer import Consumer, Reader
+from taffrail._consumer_stats import ConsumerStats, PartitionStats
 from taffrail._errors import TaffrailError
+from taffrail._policy import RetryLater
+from taffrail._producer import ClientStats
 from taffrail._records import NewRecord, Record, Stored
 from taffrail._settings import Start
+from taffrail._tracing import trace_context
 from taffrail._transactions import Transaction
+
+__version__ = "0.1.0"
 
 __all__ = [
     "Client",
+    "ClientStats",
     "Consumer",
+    "ConsumerStats",
     "Delivery",
     "NewRecord",
+    "PartitionStats",
     "Reader",
     "Record",
+    "RetryLater",
     "Start",
     "Stored",
     "TaffrailError",
     "Transaction",
     "TransactionalProducer",
     "connect",
+    "trace_context",
 ]

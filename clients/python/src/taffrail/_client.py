@@ -7,21 +7,22 @@ from typing import Self, Unpack
 
 import grpc
 
+from taffrail import _checks
 from taffrail._consumer import Consumer, Reader
+from taffrail._entries import OnDelivery, Ticket
 from taffrail._members import MemberOptions
-from taffrail._outbox import Batch
-from taffrail._producer import Producer
-from taffrail._records import Data, Headers, NewRecord, Stored, prepare
+from taffrail._producer import ClientStats
+from taffrail._records import Data, Headers, NewRecord, Stored
 from taffrail._session import Session
-from taffrail._settings import Options, Start, Topics
+from taffrail._settings import Addresses, Options, Start, Topics
 from taffrail._transactions import Transaction, Writer
 from taffrail._waiting import run
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
 
 
-def connect(bootstrap: str | None = None, **options: Unpack[Options]) -> "Client":
-    """Connects to a cluster through any of the addresses "host:port,host:port".
+def connect(bootstrap: Addresses | None = None, **options: Unpack[Options]) -> "Client":
+    """Connects to a cluster through any of the addresses "host:port,host:port", or of a list.
 
     Without addresses, the variables and profiles of the command line name the cluster.
 
@@ -30,21 +31,19 @@ def connect(bootstrap: str | None = None, **options: Unpack[Options]) -> "Client
         TaffrailError: No broker answers within `connect_timeout`, or it refuses the credentials.
     """
     session = Session(bootstrap, options)
+    session.start()
     run(session.open())
     return Client(session)
 
 
-class Delivery:
+class Delivery(Ticket):
     """Record that is being sent."""
 
-    __slots__ = ("_batch", "_index", "_producer")
-
-    def __init__(self, producer: Producer, batch: Batch, index: int) -> None:
-        self._producer, self._batch, self._index = producer, batch, index
+    __slots__ = ()
 
     def result(self, timeout: float | None = None) -> Stored:
         """Waits until the record is stored. Raises TaffrailError if it has failed."""
-        return run(self._producer.result(self._batch, self._index, timeout))
+        return run(self._producer.result(self, timeout))
 
 
 class TransactionalProducer:
@@ -72,7 +71,7 @@ class TransactionalProducer:
                 TRANSACTION_ABORTED, the same transaction may succeed. A loop over a consumer can
                 go on in both cases.
         """
-        transaction = Transaction()
+        transaction = self._writer.begin()
         try:
             yield transaction
         except BaseException:
@@ -107,18 +106,27 @@ class Client:
         headers: Headers | None = None,
         partition: int | None = None,
         timestamp_ms: int | None = None,
+        on_delivery: OnDelivery | None = None,
     ) -> Delivery:
         """Buffers a record, which is stored once and in order. Blocks while the buffer is full.
 
+        Args:
+            on_delivery: Gets the record's place and None, or None and its failure. One thread of
+                the client calls these functions, in the order of each partition.
+
         Raises:
-            TaffrailError: The topic does not exist, or the record is too large for it.
+            TaffrailError: The topic does not exist, or the record is too large for it. If no
+                broker answers, the record is buffered, and such a failure is its result.
         """
-        producer = self._producer
-        record = prepare(value, key, headers, timestamp_ms)
-        added = producer.offer(topic, record, partition)
-        if added is None:
-            added = run(producer.send(topic, record, partition))
-        return Delivery(producer, *added)
+        if on_delivery is not None:
+            _checks.plain_function("on_delivery", on_delivery)
+        delivery = Delivery()
+        gate = self._producer.offer(
+            delivery, topic, value, key, headers, partition, timestamp_ms, on_delivery
+        )
+        if gate is not None:
+            run(self._producer.enter(gate))
+        return delivery
 
     def append(
         self,
@@ -135,9 +143,19 @@ class Client:
         """
         return run(self._producer.append(topic, records, partition, expected_offset))
 
-    def flush(self) -> None:
-        """Waits for all buffered records. Raises a failure that no `result` has reported."""
-        run(self._producer.flush())
+    def flush(self, timeout: float | None = None) -> None:
+        """Waits for all buffered records and their callbacks.
+
+        Raises:
+            TaffrailError: A record has failed, and no `result` or callback has reported that.
+            TimeoutError: The time is up, and the records are still being sent. This error is also
+                a TaffrailError with the reason DEADLINE_EXCEEDED.
+        """
+        run(self._producer.flush(timeout))
+
+    def stats(self) -> ClientStats:
+        """Returns the health and the counters of the producer. Never waits."""
+        return self._producer.stats()
 
     def consume(self, topics: Topics, group: str, **options: Unpack[MemberOptions]) -> Consumer:
         """Returns a member of a group, which shares the partitions with the other members."""
@@ -166,7 +184,8 @@ class Client:
         partitions: Sequence[int] = (),
     ) -> Reader:
         """Returns a reader without a group. With `until_end`, it waits for no new records."""
-        return Reader(self._session.members.reader(topic, start, until_end, partitions))
+        feed = self._session.members.reader(topic, start, until_end, partitions)
+        return Reader(feed, self._producer)
 
     def create_topic(
         self,
@@ -210,6 +229,11 @@ class Client:
         """Opens a channel with the present credentials, for the stubs in `taffrail.v1`."""
         return self._session.connection.open_channel()
 
-    def close(self) -> None:
-        """Flushes, closes all consumers, and ends all threads. Raises what `flush` raises."""
-        run(self._session.close())
+    def close(self, timeout: float | None = None) -> None:
+        """Stops all consumers, waits for their handlers, flushes, and ends all threads.
+
+        Raises:
+            TaffrailError: A record has failed, and no `result` or callback has reported that.
+                Records that are left after `timeout` seconds fail with CLIENT_CLOSED.
+        """
+        run(self._session.close(timeout))

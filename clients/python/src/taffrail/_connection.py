@@ -3,28 +3,31 @@
 
 import contextlib
 import random
-import re
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any, TypeAlias, TypeVar
 
 import grpc
 
 from taffrail import _errors
+from taffrail._credentials import Credentials
 from taffrail._errors import TaffrailError
 from taffrail._profile import Profile
+from taffrail._settings import Settings
 from taffrail._waiting import Process, Steps, in_thread, result_of
 from taffrail.v1.admin_service_pb2 import ListTopicsRequest
 from taffrail.v1.admin_service_pb2_grpc import AdminServiceStub
 
 T = TypeVar("T")
+Metadata: TypeAlias = tuple[tuple[str, str], ...]
 
 MAX_MESSAGE_BYTES = 256 << 20
 ATTEMPT_SECONDS = 10.0
 _CLUSTER_ID = "taffrail-cluster-id"
+# Only the text of gRPC's error shows that a request has not left this process.
+_NOT_SENT = ("failed to connect to all", "errors resolving", "DNS resolution", "no credentials:")
 _OPTIONS = (
-    ("grpc.primary_user_agent", "taffrail-python"),
     ("grpc.max_receive_message_length", MAX_MESSAGE_BYTES),
     ("grpc.enable_retries", 0),
     ("grpc.enable_http_proxy", 0),
@@ -45,26 +48,48 @@ class Connection:
     credentials again, and can leave a broker without disturbing the others.
     """
 
-    def __init__(self, profile: Profile, request_timeout: float) -> None:
-        self.headers: tuple[tuple[str, str], ...] = ()
+    def __init__(self, profile: Profile, settings: Settings) -> None:
+        self.headers: Metadata = ()
         self.forks = Process.forks
+        self.client_id = settings.client_id
+        self.greeted = False
+        self.failure: TaffrailError | None = None  # until a broker answers again
         self._profile = profile
-        self._request_timeout = request_timeout
+        self._request_timeout = settings.request_timeout
+        agent = " ".join(dict.fromkeys((Settings.client_id, settings.client_id)))
+        self._options = (*_OPTIONS, ("grpc.primary_user_agent", agent))
+        self._failures = 0  # in a row
         self._current = random.randrange(len(profile.addresses))  # spreads the clients
         self._lock = threading.Lock()
         self._channels: set[grpc.Channel] = set()
         self._closed = threading.Event()
-        self._credentials()
+        patience = min(ATTEMPT_SECONDS, settings.request_timeout, settings.connect_timeout)
+        self._credentials = Credentials(profile.files, patience)
+        self._credentials.read()
 
     def greet(self, timeout: float) -> Steps[None]:
-        """Waits until a broker answers, and keeps all later calls in its cluster."""
+        """Waits until a broker answers."""
+        return result_of(in_thread(lambda: self._retry(self.probe, timeout, False)))
 
-        def attempt(channel: grpc.Channel, seconds: float) -> None:
-            method = AdminServiceStub(channel).ListTopics
-            _, call = method.with_call(ListTopicsRequest(page_size=1), timeout=seconds)
-            self.headers = tuple((k, v) for k, v in call.initial_metadata() if k == _CLUSTER_ID)
+    def probe(self, channel: grpc.Channel, seconds: float) -> None:
+        """Makes a small call, and keeps all later calls in the cluster that answers."""
+        method, request = AdminServiceStub(channel).ListTopics, ListTopicsRequest(page_size=1)
+        _, call = method.with_call(request, timeout=seconds, metadata=self.headers)
+        self.headers = tuple((k, v) for k, v in call.initial_metadata() if k == _CLUSTER_ID)
+        self.greeted = True
+        self.on_answer()
 
-        return result_of(in_thread(lambda: self._retry(attempt, timeout, False)))
+    def on_answer(self) -> None:
+        self.failure, self._failures = None, 0
+
+    def _on_failure(self, error: TaffrailError) -> TaffrailError:
+        if error.reason != "CANCELLED":  # by this client
+            self.failure, self._failures = error, self._failures + 1
+        return error
+
+    def is_down(self) -> bool:
+        """Returns whether as many attempts in a row have failed as there are addresses."""
+        return self._failures >= len(self._profile.addresses)
 
     def call(
         self,
@@ -74,11 +99,13 @@ class Connection:
         changes: bool = False,
         timeout: float | None = None,
         line: "Line | None" = None,
+        trace: Metadata = (),
     ) -> Any:  # noqa: ANN401
         """Makes a unary call, and repeats it after passing failures. Blocks."""
 
         def attempt(channel: grpc.Channel, seconds: float) -> object:
-            return getattr(stub(channel), method)(request, timeout=seconds, metadata=self.headers)
+            metadata = self.headers + trace
+            return getattr(stub(channel), method)(request, timeout=seconds, metadata=metadata)
 
         return self._retry(attempt, timeout or self._request_timeout, changes, line)
 
@@ -90,16 +117,19 @@ class Connection:
         line: "Line | None" = None,
     ) -> T:
         deadline = time.monotonic() + timeout
-        failures = 0
+        failures, in_doubt = 0, False
         while True:
             try:
                 with (line or self).channel() as channel:
                     return attempt(channel, min(ATTEMPT_SECONDS, deadline - time.monotonic()))
             except TaffrailError as error:
-                failures += _errors.is_passing(error)
+                if not _errors.is_passing(error):
+                    raise _errors.with_outcome(error, changes and in_doubt) from None
+                failures += 1
+                in_doubt |= not any(text in error.message for text in _NOT_SENT)
                 delay = backoff(failures, error)
-                if not _errors.is_passing(error) or time.monotonic() + delay + 0.1 > deadline:
-                    raise _errors.with_outcome(error, changes and failures > 0) from None
+                if time.monotonic() + delay + 0.1 > deadline:
+                    raise _errors.with_outcome(error, changes) from None
             self._closed.wait(delay)
 
     @contextlib.contextmanager
@@ -109,7 +139,8 @@ class Connection:
         try:
             channel = self.open_channel()
         except ValueError as error:  # a file may be missing while it is being renewed
-            raise TaffrailError(str(error), "UNAVAILABLE") from None
+            missing = TaffrailError(f"no credentials: {error}", "UNAVAILABLE")
+            raise self._on_failure(missing) from None
         try:
             with self._lock:
                 if self._closed.is_set():
@@ -124,35 +155,24 @@ class Connection:
             translated = _errors.from_call(failure, self._profile.addresses[index])
             if _errors.is_passing(translated) and translated.reason != "RECONNECT":
                 self._current = (index + 1) % len(self._profile.addresses)
+                self._on_failure(translated)
             raise translated from None
         finally:
             with self._lock:
                 self._channels.discard(channel)
             channel.close()
 
-    def open_channel(self) -> grpc.Channel:
-        target = "dns:///" + self._profile.addresses[self._current]
-        if credentials := self._credentials():
-            return grpc.secure_channel(target, credentials, _OPTIONS)
-        return grpc.insecure_channel(target, _OPTIONS)
+    def require_open(self) -> None:
+        Process.require(self.forks)
+        if self._closed.is_set():
+            raise _errors.closed()
 
-    def _credentials(self) -> grpc.ChannelCredentials | None:
-        try:
-            files = {key: path.read_bytes() for key, path in self._profile.files.items()}
-        except OSError as error:
-            raise ValueError(f"cannot read the credentials: {error}") from None
-        if not files:
-            return None
-        for key, content in files.items():
-            is_token = key == "token-file"
-            if not re.search(rb"\A\s*[!-~]+\s*\Z" if is_token else rb"-----BEGIN ", content):
-                expected = "one token" if is_token else "PEM"
-                raise ValueError(f"{key} {self._profile.files[key]} must contain {expected}")
-        tls = grpc.ssl_channel_credentials(*map(files.get, ("tls-ca", "tls-key", "tls-cert")))
-        if "token-file" not in files:
-            return tls
-        token = grpc.access_token_call_credentials(files["token-file"].strip().decode())
-        return grpc.composite_channel_credentials(tls, token)
+    def open_channel(self) -> grpc.Channel:
+        self.require_open()
+        target = "dns:///" + self._profile.addresses[self._current]
+        if credentials := self._credentials.for_channel(self.require_open):
+            return grpc.secure_channel(target, credentials, self._options)
+        return grpc.insecure_channel(target, self._options)
 
     def close(self) -> None:
         """Cancels all calls and streams."""

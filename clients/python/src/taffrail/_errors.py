@@ -62,6 +62,10 @@ class TaffrailError(Exception):
         return f"{self.reason}: {self.message}"
 
 
+class FlushTimeout(TaffrailError, TimeoutError):
+    """End of the time limit of `flush`. The records are still being sent."""
+
+
 def is_passing(error: TaffrailError) -> bool:
     """Returns whether the same request may succeed later, perhaps at another broker."""
     return (
@@ -81,6 +85,11 @@ def with_outcome(error: TaffrailError, maybe_stored: bool) -> TaffrailError:
 
 def closed() -> TaffrailError:
     return TaffrailError("the client is closed", "FAILED_PRECONDITION", "CLIENT_CLOSED")
+
+
+def undelivered(timeout: float, cause: TaffrailError | None) -> TaffrailError:
+    message = f"not acknowledged within {timeout} s: {cause or 'the broker does not answer'}"
+    return TaffrailError(message, "DEADLINE_EXCEEDED")
 
 
 def from_status(status: status_pb2.Status) -> TaffrailError:

@@ -5,19 +5,23 @@ import random
 from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
+from itertools import takewhile
 from typing import NamedTuple
 
-from taffrail import _errors
+from taffrail import _errors, _tracing
 from taffrail._connection import backoff
+from taffrail._encoding import encode
+from taffrail._entries import Batch, Entry
 from taffrail._errors import TaffrailError
-from taffrail._records import Prepared, compress, murmur2
+from taffrail._hashing import murmur2_all
+from taffrail._records import Prepared, compress
 from taffrail._settings import Settings
-from taffrail._waiting import Signal
 from taffrail.v1 import log_service_pb2 as log
-from taffrail.v1 import records_pb2 as wire
 
 BATCH_HEADER_BYTES = 94
 STALL_SECONDS = 15  # an open slot gets a response at least every 10 s
+_SILENT_SECONDS = 3  # without a response while batches wait, after which an outage begins
+_SPREAD_SECONDS = 1  # between the records of a batch, and between batches that can fail together
 _MAX_IN_FLIGHT = 32  # a broker remembers the offsets of so many batches
 _NEEDS_NEW_EPOCH = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED")
 
@@ -25,30 +29,6 @@ _NEEDS_NEW_EPOCH = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCE
 class Identity(NamedTuple):
     producer_id: int
     epoch: int
-
-
-@dataclass(eq=False, slots=True)
-class Batch:
-    """Records for one partition. It takes more of them until it is sealed."""
-
-    topic: str
-    partition: int
-    created: float
-    base_ms: int
-    max_ms: int
-    records: wire.Records = field(default_factory=wire.Records)
-    count: int = 0
-    size: int = 0
-    sealed: bool = False
-    awaited: bool = False
-    expected_offset: int | None = None
-    payload: tuple[wire.Compression, bytes] | None = None
-    sequence: int | None = None
-    maybe_stored: bool = False
-    done: bool = False
-    offset: int | None = None
-    error: TaffrailError | None = None
-    finished: Signal = field(default_factory=Signal)
 
 
 @dataclass(eq=False)
@@ -88,24 +68,26 @@ class Send(NamedTuple):
 
     slot: int
     batch: Batch
+    records: list[Prepared]  # the batch drops them if it fails meanwhile
     identity: Identity
     sequence: int
 
     def write_to(self, request: log.ProduceRequest, codec: str) -> None:
-        batch = self.batch
-        if batch.payload is None:
-            batch.payload = compress(batch.records.SerializeToString(), codec)
-            batch.records = wire.Records()
+        batch, records = self.batch, self.records
+        base_ms = records[0][3]
+        compression, payload = batch.payload or compress(encode(records, base_ms), codec)
+        for name, text in _tracing.first_context(filter(None, [each[2] for each in records])):
+            setattr(request, name, text)
         request.slot = self.slot
         if batch.expected_offset is not None:
             request.expected_base_offset = batch.expected_offset
         request.batches.add(
-            compression=batch.payload[0],
-            records=batch.payload[1],
+            compression=compression,
+            records=payload,
             last_offset_delta=batch.count - 1,
             record_count=batch.count,
-            base_timestamp_ms=batch.base_ms,
-            max_timestamp_ms=batch.max_ms,
+            base_timestamp_ms=base_ms,
+            max_timestamp_ms=max([each[3] for each in records]),
             producer_id=self.identity.producer_id,
             producer_epoch=self.identity.epoch,
             base_sequence=self.sequence,
@@ -117,7 +99,8 @@ class Outbox:
 
     def __init__(self, settings: Settings, on_done: Callable[[Batch], None]) -> None:
         self.topics: dict[str, Topic] = {}
-        self.buffered = 0
+        self.buffered = 0  # bytes
+        self.buffered_records = 0
         self.identity: Identity | None = None
         self.needs_epoch = True
         self.active: dict[Writer, None] = {}  # writers with batches, in a stable order
@@ -126,6 +109,7 @@ class Outbox:
         self._slots: dict[int, Writer] = {}
         self._last_slot = 0
         self._heard = 0.0
+        self._unanswered_since: float | None = None
         self._error: TaffrailError | None = None
 
     # Records
@@ -138,11 +122,7 @@ class Outbox:
         topic.partition_count = max(partitions, topic.partition_count)
         topic.max_bytes, topic.described, topic.gone = limit - BATCH_HEADER_BYTES, now, False
 
-    def _writer(self, topic: Topic, key: bytes | None, partition: int | None) -> Writer:
-        if partition is None and key is not None:
-            partition = (murmur2(key) & 0x7FFFFFFF) % topic.partition_count
-        elif partition is None:
-            partition = self._keyless(topic)
+    def _writer(self, topic: Topic, partition: int) -> Writer:
         writer = topic.writers.get(partition)
         if writer is None:
             writer = topic.writers[partition] = Writer(topic, partition, self.identity)
@@ -158,50 +138,63 @@ class Outbox:
                     break
         return topic.sticky
 
-    def add(self, topic: Topic, record: Prepared, partition: int | None, now: float) -> Batch:
-        """Adds a record as the last one of the batch that is returned."""
-        key, _, _, time_ms, size = record
-        writer = self._writer(topic, key, partition)
-        batch = writer.queue[-1] if writer.queue else None
+    def add(self, topic: Topic, entries: list[Entry], since: float, now: float) -> None:
+        """Adds single records that arrived between two times, and fills in their tickets."""
         limit = min(self._settings.batch_bytes, topic.max_bytes)
-        is_keyless = key is None and partition is None
-        if batch and not batch.sealed and batch.size + size > limit:
+        tails: dict[int | None, Batch] = {}
+        added = 0
+        for entry, partition in zip(entries, _partitions(topic, entries), strict=True):
+            ticket, _, record, _, extra = entry
+            size = record[4]
+            batch = tails.get(partition)
+            if batch is None or batch.sealed or batch.size + size > limit:
+                batch = tails[partition] = self._tail(topic, partition, limit - size, since)
+                batch.youngest = now
+            if extra is not None:
+                batch.listen(batch.count, extra)
+            ticket._index = batch.count
+            ticket._batch = batch
+            batch.records.append(record)
+            batch.count += 1
+            batch.size += size
+            added += size
+        self.buffered += added
+        self.buffered_records += len(entries)
+
+    def _tail(self, topic: Topic, partition: int | None, max_size: int, now: float) -> Batch:
+        """Returns a batch that takes another record. Without a partition, chooses one."""
+        writer = self._writer(topic, self._keyless(topic) if partition is None else partition)
+        batch = writer.queue[-1] if writer.queue else None
+        oldest = now - max(_SPREAD_SECONDS, self._settings.linger)
+        if batch and not batch.sealed and (batch.size > max_size or batch.created < oldest):
             batch.sealed = True
-            if is_keyless and batch is topic.filling:
-                return self.add(topic, record, partition, now)
+            if partition is None and batch is topic.filling:
+                return self._tail(topic, partition, max_size, now)
         if batch is None or batch.sealed:
-            batch = self._open_batch(writer, time_ms, now)
-        if is_keyless:
+            batch = self._open_batch(writer, now)
+        if partition is None:
             topic.filling = batch
-        self._append(batch, record)
         return batch
 
-    def add_all(
-        self, topic: Topic, records: list[Prepared], partition: int, offset: int | None, now: float
-    ) -> Batch:
+    def add_whole(self, topic: Topic, entry: Entry, now: float) -> None:
         """Adds records as a batch of their own, which is stored as a whole or not at all."""
-        batch = self._open_batch(self._writer(topic, None, partition), records[0][3], now)
-        for record in records:
-            self._append(batch, record)
-        batch.sealed, batch.expected_offset = True, offset
-        return batch
+        ticket, _, record, _, extra = entry
+        assert extra and extra.whole
+        [partition] = _partitions(topic, [entry])
+        writer = self._writer(topic, self._keyless(topic) if partition is None else partition)
+        batch = self._open_batch(writer, now)
+        batch.records, batch.count, batch.size = extra.whole, len(extra.whole), record[4]
+        batch.sealed, batch.expected_offset = True, extra.expected_offset
+        batch.payload = extra.compressed if batch.size > topic.max_bytes else None
+        batch.listen(0, extra)
+        ticket._index, ticket._batch = 0, batch
+        self.buffered += batch.size
+        self.buffered_records += batch.count
 
-    def _append(self, batch: Batch, record: Prepared) -> None:
-        key, value, headers, time_ms, size = record
-        added = batch.records.records.add(key=key, value=value)
-        if headers:
-            added.headers.extend(headers)
-        if time_ms != batch.base_ms:
-            added.timestamp_delta_ms = time_ms - batch.base_ms
-            batch.max_ms = max(batch.max_ms, time_ms)
-        batch.count += 1
-        batch.size += size
-        self.buffered += size
-
-    def _open_batch(self, writer: Writer, time_ms: int, now: float) -> Batch:
+    def _open_batch(self, writer: Writer, now: float) -> Batch:
         if writer.queue:
             writer.queue[-1].sealed = True
-        batch = Batch(writer.topic.name, writer.partition, now, time_ms, time_ms)
+        batch = Batch(writer.topic.name, writer.partition, now, now)
         writer.queue.append(batch)
         self.active[writer] = None
         return batch
@@ -252,15 +245,17 @@ class Outbox:
             lingered = batch.awaited or now >= batch.created + self._settings.linger
             if not batch.sealed and (writer.sent or not lingered):
                 return
+            if batch.youngest > writer.queue[0].youngest + 2 * _SPREAD_SECONDS:
+                return  # once it is sent, it would fail together with the much older batch
             batch.sealed = True
             if batch.sequence is None:
                 batch.sequence = writer.next_sequence
                 writer.next_sequence = (writer.next_sequence + batch.count) & 0x7FFFFFFF
             writer.sent += 1
-            yield Send(writer.slot, batch, writer.identity, batch.sequence)
+            yield Send(writer.slot, batch, batch.records, writer.identity, batch.sequence)
 
     def on_response(self, response: log.ProduceResponse, now: float) -> None:
-        self._heard, self._error = now, None
+        self._heard, self._unanswered_since, self._error = now, None, None
         writer = self._slots.get(response.slot)
         if writer and response.HasField("opened"):
             opened, topic = response.opened, writer.topic
@@ -306,13 +301,21 @@ class Outbox:
         timeout = self._settings.delivery_timeout
         for writer in list(self.active):
             stalled |= bool(writer.failures) and now - writer.failing_since > STALL_SECONDS
-            while writer.queue and now - writer.queue[0].created > timeout:
+            while writer.queue and now - _youngest_to_fail(writer) > timeout:
                 if writer.sent:
                     self._detach(writer, True)
-                cause = writer.error or self._error or "the broker does not answer"
-                message = f"not acknowledged within {timeout} s: {cause}"
-                self._fail_oldest(writer, TaffrailError(message, "DEADLINE_EXCEEDED"))
+                self._fail_oldest(writer, _errors.undelivered(timeout, writer.error or self._error))
         return stalled or self.needs_epoch
+
+    def watch(self, now: float) -> TaffrailError | None:
+        """Called regularly. Returns the reason if batches cannot be delivered at present."""
+        if not any(writer.sent or not writer.max_in_flight for writer in self.active):
+            self._unanswered_since = None
+        elif self._unanswered_since is None:
+            self._unanswered_since = now
+        elif now - self._unanswered_since > _SILENT_SECONDS:
+            return self._error or TaffrailError("the broker does not answer", "UNAVAILABLE")
+        return next((writer.error for writer in self.active if writer.failures), None)
 
     # Failures
 
@@ -349,8 +352,29 @@ class Outbox:
         if not writer.queue:
             del self.active[writer]
         self.buffered -= batch.size
+        self.buffered_records -= batch.count
+        self.complete(batch, error)
+
+    def complete(self, batch: Batch, error: TaffrailError | None) -> None:
+        """Ends a batch. `done` is set last, because callers read it without a lock."""
         batch.error = error and _errors.with_outcome(error, batch.maybe_stored)
-        batch.done = batch.sealed = True
-        if not error:  # a failed batch may still be on its way to the stream
-            batch.payload = None
+        batch.sealed, batch.records = True, []
         self._on_done(batch)
+        batch.done = True
+        batch.finished.notify()
+
+
+def _partitions(topic: Topic, entries: list[Entry]) -> list[int | None]:
+    """Returns the partition of each entry, or None if it has neither a partition nor a key."""
+    keys = [entry[2][0] or b"" for entry in entries]
+    count = topic.partition_count
+    return [
+        (hashed & 0x7FFFFFFF) % count if entry[3] is None and entry[2][0] is not None else entry[3]
+        for entry, hashed in zip(entries, murmur2_all(keys), strict=True)
+    ]
+
+
+def _youngest_to_fail(writer: Writer) -> float:
+    """Returns the time of the youngest record that would fail together with the oldest batch."""
+    marked = sum(1 for _ in takewhile(lambda batch: batch.maybe_stored, writer.queue))
+    return writer.queue[max(1, marked, writer.sent) - 1].youngest

@@ -1,307 +1,300 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Threads of the producer, and the operations that wait for it."""
+"""Operations of the producer, on the application's threads. They take no lock; see `Sender`."""
 
-import threading
-import time
-from collections.abc import Iterator, Sequence
-from concurrent.futures import Future
+import contextlib
+import math
+import operator
+from collections.abc import Callable, Iterable
+from time import monotonic, time_ns
+from typing import TypedDict
 
-import grpc
-
-from taffrail import _errors
-from taffrail._connection import ATTEMPT_SECONDS, Connection, backoff
+from taffrail import _checks, _errors, _tracing
+from taffrail._encoding import encode
+from taffrail._entries import Batch, Extra, Gate, OnDelivery, Ticket
 from taffrail._errors import TaffrailError
-from taffrail._outbox import BATCH_HEADER_BYTES, Batch, Identity, Outbox, Send, Topic
-from taffrail._records import NewRecord, Prepared, Stored, prepare
-from taffrail._settings import Settings
-from taffrail._waiting import Process, Signal, Steps, block, in_thread, result_of, start_thread
-from taffrail.v1 import log_service_pb2 as log
-from taffrail.v1.admin_service_pb2 import DescribeTopicRequest
-from taffrail.v1.admin_service_pb2_grpc import AdminServiceStub
-from taffrail.v1.log_service_pb2_grpc import LogServiceStub
+from taffrail._outage import LOG
+from taffrail._records import (
+    RECORD_OVERHEAD_BYTES,
+    Data,
+    Headers,
+    NewRecord,
+    Prepared,
+    Stored,
+    compress,
+    prepare,
+)
+from taffrail._sender import Flush, Sender
+from taffrail._waiting import Process, Signal, Steps
 
-_MAX_UNSEEN_FAILURES = 1_000
-_FRESH_SECONDS = 1  # age of a topic's description up to which it may refuse a record
-_REQUEST_OVERHEAD_BYTES = 400  # at most, beside its records
+_POLL_SECONDS = 0.25
+_WITHDRAWN = TaffrailError("the call was cancelled while it waited", "CANCELLED")
+
+
+class ClientStats(TypedDict):
+    """State of a client. The counts are of records from `send`, `append` and dead letters."""
+
+    healthy: bool
+    """The client is open, has reached a broker, and knows of no present outage."""
+    last_error: str | None
+    """Latest failure of a connection or a record. It stays after a recovery."""
+    sent: int
+    """Acknowledged records."""
+    failed: int
+    buffered: int
+    buffered_bytes: int
 
 
 class Producer:
-    """Sender of an Outbox on one Produce stream. Thread-safe; one lock guards all state.
+    """Front of a Sender. Safe for all threads, and in signal handlers."""
 
-    One thread opens streams and reads their responses, gRPC's own thread takes the requests, and a
-    third one enforces the time limits while the other two are blocked.
-    """
+    def __init__(self, sender: Sender) -> None:
+        self._sender = sender
+        self._forks = sender.connection.forks
 
-    def __init__(self, connection: Connection, settings: Settings) -> None:
-        self._connection = connection
-        self._settings = settings
-        self._lock = threading.Lock()
-        self._outbox = Outbox(settings, self._on_done)
-        self._work = Signal()
-        self._room = Signal()
-        self._lookups: dict[str, Future[None]] = {}
-        self._unseen: dict[Batch, None] = {}  # failed, and no caller has asked for the result
-        self._stream: grpc.Channel | None = None
-        self._call: grpc.RpcContext | None = None
-        self._parts_bytes = 0
-        self._accepting = True
-        self._stopped = threading.Event()
-        self._threads: list[threading.Thread] = []
+    # Records
 
-    # Operations
+    def offer(
+        self,
+        ticket: Ticket,
+        name: str,
+        value: Data | None,
+        key: Data | None,
+        headers: Headers | None,
+        partition: int | None,
+        time_ms: int | None,
+        on_delivery: OnDelivery | None,
+    ) -> Gate | None:
+        """Queues a record. If that returns a gate, the caller must wait with `enter`.
 
-    def offer(self, name: str, record: Prepared, partition: int | None) -> tuple[Batch, int] | None:
-        """Adds a record, and returns its batch and index. Returns None if it must wait."""
-        Process.require(self._connection.forks)
-        with self._lock:
-            topic = self._admit(name, record[4], partition)
-            if topic is None:
-                return None
-            batch = self._outbox.add(topic, record, partition, time.monotonic())
-            if batch.count == 1:
-                self._work.notify()
-            return batch, batch.count - 1
-
-    def send(self, name: str, record: Prepared, partition: int | None) -> Steps[tuple[Batch, int]]:
-        while not (added := self.offer(name, record, partition)):
-            yield from self._make_ready(name, record[4], partition)
-        return added
-
-    def append(
-        self, name: str, records: Sequence[NewRecord], partition: int, offset: int | None
-    ) -> Steps[Stored]:
-        Process.require(self._connection.forks)
-        if not records or not (offset is None or 0 <= offset < 1 << 63):
-            raise ValueError("append needs at least one record, and no negative offset")
-        prepared = [prepare(*record) for record in records]
-        size = sum(record[4] for record in prepared)
-        while True:
-            with self._lock:
-                if topic := self._admit(name, size, partition):
-                    now = time.monotonic()
-                    batch = self._outbox.add_all(topic, prepared, partition, offset, now)
-                    break
-            yield from self._make_ready(name, size, partition)
-        return (yield from self.result(batch, 0, None))
-
-    def require_topic(self, name: str) -> Steps[None]:
-        return self._make_ready(name, 0, None)
-
-    def _admit(self, name: str, size: int, partition: int | None) -> Topic | None:
-        if not self._accepting:
-            raise _errors.closed()
-        topic = self._outbox.topics.get(name)
-        buffered = self._outbox.buffered
+        The common case calls no Python function, because each one adds a tenth to a record's cost.
+        """
+        if type(key) is str:
+            key = key.encode()
+        if type(value) is str:
+            value = value.encode()
+        record: Prepared
+        if type(value) is bytes and type(key) is bytes and headers is None and time_ms is None:
+            size = RECORD_OVERHEAD_BYTES + len(key) + len(value)
+            record = key, value, None, time_ns() // 1_000_000, size
+        else:
+            record = prepare(value, key, headers, time_ms)
+        sender, extra = self._sender, None
+        if partition is not None and type(partition) is not int:
+            partition = _partition(partition)
+        if on_delivery is not None or sender.is_traced:
+            [record], spans = self._traced(name, [record])
+            extra = Extra(on_delivery, spans)
+        topic, size = sender.topics.get(name), record[4]
         if (
             topic is None
             or topic.gone
             or size > topic.max_bytes
             or (partition is not None and not 0 <= partition < topic.partition_count)
-            or (buffered and buffered + size > self._settings.buffer_bytes)
+            or sender.spent + size > sender.allowance
+            or not sender.accepting
+            or self._forks != Process.forks
         ):
-            return None
-        return topic
+            return self._queue(ticket, name, record, partition, extra or Extra())
+        ticket._producer = self
+        ticket._batch = None
+        sender.arrivals.append((ticket, name, record, partition, extra))
+        sender.spent += size
+        if sender.is_idle:
+            sender.ring()
+            if sender.is_stopping and ticket._batch is None:  # closed since the check above
+                raise _errors.with_outcome(_errors.closed(), not sender.has_ended)
+        return None
 
-    def _make_ready(self, name: str, size: int, partition: int | None) -> Steps[None]:
-        """Waits for what `_admit` lacks, or raises if the record can never be sent."""
-        with self._lock:
-            topic = self._outbox.topics.get(name)
-            refusal = topic and _refusal(topic, size, partition)
-            if topic and not topic.gone:
-                if refusal and time.monotonic() - topic.described < _FRESH_SECONDS:
-                    raise refusal
-                if not refusal and self._admit(name, size, partition):
-                    return
-            if topic and not topic.gone and not refusal:
-                wait, lookup = self._room.wait(), None
-            else:
-                if name not in self._lookups:
-                    self._lookups[name] = in_thread(lambda: self._describe(name))
-                lookup = self._lookups[name]
-        if lookup:
-            yield from result_of(lookup)
-        else:
-            yield wait
+    def _traced(
+        self, name: str, records: list[Prepared]
+    ) -> tuple[list[Prepared], tuple[OnDelivery, ...]]:
+        if not self._sender.is_traced:
+            return records, ()
+        begun = [_tracing.tracer().begin(name, record) for record in records]
+        return [record for record, _ in begun], tuple(end for _, end in begun)
 
-    def _describe(self, name: str) -> None:
+    def _queue(
+        self, ticket: Ticket, name: str, record: Prepared, partition: int | None, extra: Extra
+    ) -> Gate:
+        Process.require(self._forks)
+        _checks.text("topic", name)
+        if not self._sender.accepting:
+            raise _errors.closed()
+        gate = extra.gate = Gate()
+        ticket._producer, ticket._batch = self, None
+        self._sender.arrivals.append((ticket, name, record, partition, extra))
+        self._sender.spent += record[4]
+        self._sender.hurry()
+        return gate
+
+    def enter(self, gate: Gate) -> Steps[None]:
+        """Waits until records are accepted. If the wait is cancelled before, they are not sent."""
         try:
-            request = DescribeTopicRequest(topic=name, page_size=1)
-            found = self._connection.call(AdminServiceStub, "DescribeTopic", request).topic
-            if found.partitioner != log.PARTITIONER_MURMUR2:
-                message = f"topic {name} has a partitioner that is newer than this package"
-                raise TaffrailError(message, "UNIMPLEMENTED")
-            limit = next(int(c.value) for c in found.configs if c.name == "max.message.bytes")
-            with self._lock:
-                now = time.monotonic()
-                self._outbox.learn(name, found.topic_id, found.partition_count, limit, now)
-                if not self._threads and self._accepting:
-                    self._threads.append(start_thread("producer", self._keep_streaming))
-                    self._threads.append(start_thread("producer-timer", self._keep_time))
+            yield from self._until(gate.decided, lambda: gate.verdicts, math.inf)
         finally:
-            with self._lock:
-                del self._lookups[name]
+            refusal = gate.decide(_WITHDRAWN)
+        if refusal:
+            raise _errors.with_outcome(refusal, False)
 
-    def result(self, batch: Batch, index: int, timeout: float | None) -> Steps[Stored]:
-        deadline = time.monotonic() + (float("inf") if timeout is None else timeout)
-        yield from self._await(batch, deadline)
-        if batch.error:
-            with self._lock:
-                self._unseen.pop(batch, None)
-            raise _errors.with_outcome(batch.error, batch.error.maybe_stored)
-        offset = None if batch.offset is None else batch.offset + index
-        return Stored(batch.topic, batch.partition, offset)
+    def append(
+        self, name: str, records: Iterable[NewRecord], partition: int, offset: int | None
+    ) -> Steps[Stored]:
+        partition, records = _partition(partition), list(records)
+        if offset is not None:
+            _checks.integer("expected_offset", offset)
+        if not records:
+            raise ValueError("append needs at least one record")
+        if not all(isinstance(each, tuple | list) and len(each) == 4 for each in records):
+            raise TypeError("append needs a list of taffrail.NewRecord")
+        whole, spans = self._traced(name, [prepare(*record) for record in records])
+        ticket, extra = Ticket(), Extra(spans=spans, whole=whole, expected_offset=offset)
+        yield from self.enter(self._queue(ticket, name, _summary(whole), partition, extra))
+        return (yield from self.result(ticket, None))
 
-    def _await(self, batch: Batch, deadline: float) -> Steps[None]:
-        while not batch.done:
-            Process.require(self._connection.forks)
-            with self._lock:
-                if batch.done:
-                    return
-                if time.monotonic() >= deadline:
-                    raise TimeoutError(
-                        "the record is not acknowledged yet, and is still being sent"
-                    )
-                if not batch.awaited:
-                    batch.awaited = True
-                    self._work.notify()
-                wait = batch.finished.wait(deadline - time.monotonic())
-            yield wait
+    def store(
+        self, name: str, record: Prepared, cancelled: Callable[[], bool] | None = None
+    ) -> Steps[Stored | None]:
+        """Stores a dead letter, compressed if it is too large. Returns None if it is cancelled.
 
-    def flush(self) -> Steps[None]:
-        Process.require(self._connection.forks)
-        with self._lock:
-            pending = self._outbox.pending()
-            for batch in pending:
-                batch.awaited = True
-            self._work.notify()
-        for batch in pending:
-            yield from self._await(batch, float("inf"))
-        with self._lock:
-            failures = [batch.error for batch in self._unseen if batch.error]
-            self._unseen.clear()
-        if failures:
-            raise _errors.with_outcome(failures[0], any(each.maybe_stored for each in failures))
+        `flush` never reports its failure, because the original record then stays uncommitted.
+        """
+        ticket, compressed = Ticket(), compress(encode([record], record[3]), "zstd")
+        extra = Extra(lambda stored, error: None, whole=[record], compressed=compressed)
+        gate = self._queue(ticket, name, record, None, extra)
+        try:
+            while not (yield from self._await(ticket, monotonic() + _POLL_SECONDS)):
+                if cancelled and cancelled():
+                    return None
+        finally:
+            gate.decide(_WITHDRAWN)
+        return (yield from self.result(ticket, None))
 
-    def refuse_records(self) -> None:
-        with self._lock:
-            self._accepting = False
-            self._room.notify()
+    def require_topic(self, name: str) -> Steps[None]:
+        """Raises if a topic does not exist. Returns if no broker can say."""
+        yield from self.enter(self._queue(Ticket(), name, _summary([]), None, Extra(whole=[])))
 
-    def stop(self) -> None:
-        """Fails the remaining records, and ends the threads. The connection must be closed."""
-        with self._lock:
-            self._accepting = False
-            self._stopped.set()
-            self._stream = None
-            self._outbox.on_stream_end(_errors.closed())
-            self._work.notify()
-        for thread in self._threads:
-            thread.join()
+    # Results
 
-    def _on_done(self, batch: Batch) -> None:
-        if batch.error:
-            if len(self._unseen) == _MAX_UNSEEN_FAILURES:
-                self._unseen.popitem()
-            self._unseen[batch] = None
-        batch.finished.notify()
-        self._room.notify()
+    def result(self, ticket: Ticket, timeout: float | None) -> Steps[Stored]:
+        if timeout is not None and timeout < 0:  # the rest of a deadline that has passed
+            timeout = 0
+        batch = yield from self._await(ticket, _checks.deadline(timeout))
+        if batch is None:
+            raise TimeoutError("the record is not acknowledged yet, and is still being sent")
+        if error := batch.failure():
+            batch.reported = batch.count
+            raise error
+        return batch.place(ticket._index)
 
-    # Threads
+    def _await(self, ticket: Ticket, deadline: float) -> Steps[Batch | None]:
+        """Ends the linger of a ticket's batch. Returns the batch if it is done in time."""
+        if not (ticket._batch and (ticket._batch.sealed or ticket._batch.awaited)):
+            Process.require(self._forks)
+            placed = self._sender.wanted.setdefault(ticket, Signal())
+            self._sender.hurry()
+            yield from self._until(placed, lambda: ticket._batch, deadline)
+        batch = ticket._batch
+        return batch if batch and (yield from self._done(batch, deadline)) else None
 
-    def _keep_time(self) -> None:
-        while not self._stopped.wait(0.25):
-            with self._lock:
-                call = self._call if self._outbox.expire(time.monotonic()) else None
-                self._work.notify()
-            if call:
-                call.cancel()
+    def _done(self, batch: Batch, deadline: float) -> Steps[bool]:
+        return batch.done or (yield from self._until(batch.finished, lambda: batch.done, deadline))
 
-    def _keep_streaming(self) -> None:
-        failures = 0
-        while not self._stopped.is_set():
-            with self._lock:
-                wait = None if self._outbox.active else self._work.wait()
-            if wait:
-                block(wait)
-                continue
-            try:
-                with self._connection.channel() as channel:
-                    for _ in self._produce(channel):
-                        failures = 0
-                error = TaffrailError("the broker ended the stream", "UNAVAILABLE")
-            except TaffrailError as failure:
-                error = failure
-            except Exception as bug:  # the callers must not wait for a thread that has ended
-                error = TaffrailError(f"the producer failed: {bug!r}", "ABORTED")
-            with self._lock:
-                self._stream = self._call = None
-                self._outbox.on_stream_end(error)
-                self._work.notify()
-            failures += 1
-            self._stopped.wait(backoff(failures, error))
+    def _until(self, signal: Signal, holds: Callable[[], object], deadline: float) -> Steps[bool]:
+        sender = self._sender
+        in_callback = sender.reporter.is_current_thread()
+        try:
+            while True:
+                wait, has_ended = signal.wait(deadline - monotonic()), sender.has_ended
+                if holds():
+                    return True
+                Process.require(self._forks)
+                if has_ended and signal is not sender.reporter.progress:
+                    raise _errors.closed()
+                if monotonic() >= deadline:
+                    return False
+                if in_callback:
+                    sender.reporter.is_blocked = True
+                    sender.hurry()
+                yield wait
+        finally:
+            if in_callback:
+                sender.reporter.is_blocked = False
 
-    def _produce(self, channel: grpc.Channel) -> Iterator[None]:
-        """Runs one stream, and yields after each response."""
-        stub, headers = LogServiceStub(channel), self._connection.headers
-        if self._outbox.needs_epoch:
-            request = log.InitProducerRequest()
-            if self._outbox.identity:
-                request.producer_id, request.producer_epoch = self._outbox.identity
-            answer = stub.InitProducer(request, timeout=ATTEMPT_SECONDS, metadata=headers)
-            with self._lock:
-                self._outbox.identify(Identity(answer.producer_id, answer.producer_epoch))
-        with self._lock:
-            self._stream, self._parts_bytes = channel, 0
-        call = self._call = stub.Produce(self._requests(channel), metadata=headers)
-        self._parts_bytes = int(dict(call.initial_metadata() or ()).get("taffrail-parts", 0))
-        for response in call:
-            with self._lock:
-                self._outbox.on_response(response, time.monotonic())
-                self._work.notify()
-            yield
+    def flush(self, timeout: float | None) -> Steps[None]:
+        Process.require(self._forks)
+        if not (yield from self.settle(_checks.deadline(timeout))):
+            count = self._sender.buffered()[0]
+            left = f"{count} records are still being sent" if count else "callbacks are running"
+            message = f"flush did not finish within {timeout} s: {left}"
+            raise _errors.FlushTimeout(message, "DEADLINE_EXCEEDED", maybe_stored=True)
+        self.raise_unseen()
 
-    def _requests(self, stream: grpc.Channel) -> Iterator[log.ProduceRequest]:
-        codec = self._settings.compression
-        while True:
-            with self._lock:
-                if self._stream is not stream:
-                    return
-                work, due = self._outbox.take(time.monotonic())
-                wait = None if work else self._work.wait(due - time.monotonic())
-            if wait:
-                block(wait)
-            for parts in _in_parts(work, self._parts_bytes):
-                message = log.ProduceRequest()
-                for each in parts:
-                    request = message.parts.add() if len(parts) > 1 else message
-                    if isinstance(each, Send):
-                        each.write_to(request, codec)
-                    else:
-                        request.CopyFrom(each)
-                yield message
+    def settle(self, deadline: float) -> Steps[bool]:
+        """Waits for the records of all earlier calls and their callbacks, at most until a time."""
+        flush = Flush()
+        with contextlib.suppress(TaffrailError):  # the sender has ended, and with it all records
+            if not self._sender.has_ended:
+                self._sender.flushes.append(flush)
+                self._sender.hurry()
+            yield from self._until(flush.answered, lambda: flush.batches is not None, math.inf)
+            for batch in flush.batches or ():
+                if not (yield from self._done(batch, deadline)):
+                    return False
+            for ticket in flush.tickets:
+                if not (yield from self._await(ticket, deadline)):
+                    return False
+        return (yield from self.await_callbacks(deadline))
 
+    def await_callbacks(self, deadline: float) -> Steps[bool]:
+        reporter = self._sender.reporter
+        due = 0 if reporter.is_current_thread() else reporter.posted
+        return self._until(reporter.progress, lambda: reporter.delivered >= due, deadline)
 
-def _in_parts(
-    work: list[log.ProduceRequest | Send], limit: int
-) -> Iterator[list[log.ProduceRequest | Send]]:
-    """Joins requests, because each message waits for the interpreter lock several times."""
-    first = size = 0
-    for index, each in enumerate(work):
-        more = _REQUEST_OVERHEAD_BYTES + (each.batch.size if isinstance(each, Send) else 0)
-        if index > first and size + more > limit:
-            yield work[first:index]
-            first, size = index, 0
-        size += more
-    if work:
-        yield work[first:]
+    def raise_unseen(self) -> None:
+        """Raises the first failure that no result and no callback has reported."""
+        batches = [batch for batch in self._sender.unseen[:] if batch.reported < batch.count]
+        for batch in batches:
+            batch.reported = batch.count
+        if batches and (first := batches[0].error):
+            raise _errors.with_outcome(first, any(batch.maybe_stored for batch in batches))
+
+    def stats(self) -> ClientStats:
+        Process.require(self._forks)
+        sender = self._sender
+        trouble = sender.connection.failure or sender.stuck
+        error = trouble or sender.last_error
+        records, size = sender.buffered()
+        return ClientStats(
+            healthy=sender.accepting and sender.connection.greeted and not trouble,
+            last_error=str(error) if error else None,
+            sent=sender.sent,
+            failed=sender.failed,
+            buffered=records,
+            buffered_bytes=size,
+        )
+
+    # The end
+
+    def stop(self) -> Steps[None]:
+        """Fails and logs the remaining records, closes the connection, and ends the threads."""
+        sender = self._sender
+        sender.stop()
+        yield from self._until(sender.ended, lambda: sender.has_ended, math.inf)
+        self.log_drops()
+
+    def log_drops(self) -> None:
+        """Logs on the caller's thread, because the program may end right afterwards."""
+        self._sender.reporter.log_warnings()
+        with contextlib.suppress(IndexError):
+            while True:
+                LOG.warning("%s", self._sender.last_warnings.popleft())
 
 
-def _refusal(topic: Topic, size: int, partition: int | None) -> TaffrailError | None:
-    if size > topic.max_bytes:
-        limit = topic.max_bytes + BATCH_HEADER_BYTES
-        message = f"{size} bytes do not fit into a batch of topic {topic.name}, which has {limit}"
-        return TaffrailError(message, "INVALID_ARGUMENT", "BATCH_TOO_LARGE", {"limit": str(limit)})
-    if partition is not None and not 0 <= partition < topic.partition_count:
-        message = f"topic {topic.name} has no partition {partition}"
-        return TaffrailError(message, "NOT_FOUND", "UNKNOWN_TOPIC")
-    return None
+def _partition(number: int) -> int:
+    if isinstance(number, bool) or not hasattr(number, "__index__"):
+        raise TypeError(f"partition must be an int, but is of type {type(number).__name__}")
+    return operator.index(number)
+
+
+def _summary(records: list[Prepared]) -> Prepared:
+    return None, None, None, 0, sum(record[4] for record in records)

@@ -2,11 +2,15 @@
 """Addresses and credentials, from arguments or as the command line finds them."""
 
 import re
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
 from pathlib import Path
+from typing import TypeAlias
 
 import yaml
+
+Source: TypeAlias = Path | bytes | Callable[[], object]
+"""File with a credential, its content, or a function that returns a token."""
 
 _FILES = ("tls-ca", "tls-cert", "tls-key", "token-file")
 _KEYS = ("bootstrap", *_FILES)
@@ -20,13 +24,13 @@ class Profile:
     """Cluster to connect to. `files` has the keys of a profile, such as "tls-ca"."""
 
     addresses: tuple[str, ...]
-    files: Mapping[str, Path]
+    files: Mapping[str, Source] = field(repr=False)
 
 
 def resolve(
     bootstrap: str | None,
     name: str | None,
-    files: Mapping[str, Path],
+    files: Mapping[str, Source],
     environment: Mapping[str, str],
 ) -> Profile:
     """Completes the caller's arguments. An address without a profile's name needs no more.
@@ -47,7 +51,7 @@ def resolve(
     return Profile(addresses, files)
 
 
-def _merge(first: Mapping[str, Path], second: Mapping[str, Path]) -> dict[str, Path]:
+def _merge(first: Mapping[str, Source], second: Mapping[str, Source]) -> dict[str, Source]:
     """Takes the CAs and the identity from the first that has them. Never mixes two identities."""
     has_identity = any(key != "tls-ca" for key in first)
     return {k: v for k, v in second.items() if k == "tls-ca" or not has_identity} | dict(first)
@@ -55,7 +59,7 @@ def _merge(first: Mapping[str, Path], second: Mapping[str, Path]) -> dict[str, P
 
 def _load(
     bootstrap: str | None, name: str | None, environment: Mapping[str, str]
-) -> tuple[str, dict[str, Path]]:
+) -> tuple[str, dict[str, Source]]:
     variables = {key: value for key, value in environment.items() if value.strip()}
     home = Path(variables.get("HOME") or Path.home())
     usual = Path(variables.get("XDG_CONFIG_HOME", home / ".config"), "taffrail", "config.yaml")

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Records, their partitions, and their encoding in batches."""
 
-import struct
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, NamedTuple, TypeAlias
@@ -15,7 +14,7 @@ Headers: TypeAlias = Mapping[str, Data] | Iterable[tuple[str, Data]]
 Prepared: TypeAlias = tuple[bytes | None, bytes | None, list[wire.Header] | None, int, int]
 """Key, value, headers, time, and an upper bound of the encoded size."""
 
-_RECORD_OVERHEAD_BYTES = 26  # tags, lengths and the timestamp
+RECORD_OVERHEAD_BYTES = 26  # tags, lengths and the timestamp
 
 
 class Record(NamedTuple):
@@ -59,6 +58,13 @@ def _to_bytes(data: Data | None) -> bytes | None:
     raise TypeError(f"expected bytes, str or None, but found {type(data).__name__}")
 
 
+def _header(pair: tuple[str, Data]) -> wire.Header:
+    match pair:
+        case [str() | bytes(), _]:  # a text of two letters is no such sequence
+            return wire.Header(key=pair[0], value=_to_bytes(pair[1]))
+    raise TypeError("headers must be a mapping, or pairs of a name and a value")
+
+
 def prepare(
     value: Data | None, key: Data | None, headers: Headers | None, time_ms: int | None
 ) -> Prepared:
@@ -69,27 +75,14 @@ def prepare(
         key = _to_bytes(key)
     if time_ms is None:
         time_ms = time.time_ns() // 1_000_000
-    elif not isinstance(time_ms, int) or not 0 <= time_ms < 1 << 62:
+    elif isinstance(time_ms, bool) or not isinstance(time_ms, int) or not 0 <= time_ms < 1 << 62:
         raise ValueError(f"timestamp_ms must be milliseconds since 1970, but is {time_ms!r}")
-    size = _RECORD_OVERHEAD_BYTES + len(key or b"") + len(value or b"")
+    size = RECORD_OVERHEAD_BYTES + len(key or b"") + len(value or b"")
     if headers is None:
         return key, value, None, time_ms, size
     pairs = headers.items() if isinstance(headers, Mapping) else headers
-    encoded = [wire.Header(key=name, value=_to_bytes(data)) for name, data in pairs]
+    encoded = [_header(pair) for pair in pairs]
     return key, value, encoded, time_ms, size + sum(5 + each.ByteSize() for each in encoded)
-
-
-def murmur2(key: bytes) -> int:
-    """Returns the hash of Kafka's default partitioner, as an unsigned number."""
-    length = len(key)
-    hashed = 0x9747B28C ^ length
-    for word in struct.unpack_from(f"<{length >> 2}I", key):
-        word = word * 0x5BD1E995 & 0xFFFFFFFF
-        hashed = (hashed * 0x5BD1E995 ^ (word ^ word >> 24) * 0x5BD1E995) & 0xFFFFFFFF
-    if length & 3:
-        hashed = (hashed ^ int.from_bytes(key[length & ~3 :], "little")) * 0x5BD1E995 & 0xFFFFFFFF
-    hashed = (hashed ^ hashed >> 13) * 0x5BD1E995 & 0xFFFFFFFF
-    return hashed ^ hashed >> 15
 
 
 _Coder: TypeAlias = Callable[[bytes], Any]

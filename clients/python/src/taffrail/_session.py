@@ -2,76 +2,94 @@
 """Parts of a client that do not depend on the way it waits."""
 
 import os
-from collections.abc import Mapping
-from pathlib import Path
+import time
+import weakref
+from collections.abc import Collection, Mapping
 from typing import Any, cast
 
-from taffrail import _errors, _profile
+from taffrail import _checks, _credentials, _errors, _host, _profile
 from taffrail._connection import Connection
 from taffrail._errors import TaffrailError
 from taffrail._members import Controls, Members
 from taffrail._producer import Producer
-from taffrail._settings import Options, Settings, Start, start_position
+from taffrail._sender import Sender
+from taffrail._settings import Addresses, Options, Settings, Start, start_position
 from taffrail._transactions import Writer
-from taffrail._waiting import Process, Steps, in_thread, result_of
+from taffrail._waiting import Process, Steps, in_thread, result_of, run, within
 from taffrail.v1 import admin_service_pb2 as admin
 from taffrail.v1 import group_service_pb2 as groups
 from taffrail.v1.admin_service_pb2_grpc import AdminServiceStub
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
 from taffrail.v1.transaction_service_pb2 import OpenWriterRequest
 
+_CALLBACK_SECONDS = 1  # beyond the limit of `close`, for the records that it fails
+
 
 class Session:
     """Connection, producer and subscriptions of one client. Thread-safe."""
 
-    def __init__(self, bootstrap: str | None, options: Options) -> None:
+    def __init__(self, bootstrap: Addresses | None, options: Options) -> None:
+        if unknown := options.keys() - Options.__optional_keys__:
+            raise TypeError(f"connect() has no option {min(unknown)!r}")
         rest = cast(dict[str, Any], dict(options))
-        names = ("tls_ca", "tls_cert", "tls_key", "token_file")
-        files = {name.replace("_", "-"): rest.pop(name, None) for name in names}
-        given = {key: Path(path) for key, path in files.items() if path}
-        profile = _profile.resolve(bootstrap, rest.pop("profile", None), given, os.environ)
-        self._settings = Settings(**rest)
-        self.connection = Connection(profile, self._settings.request_timeout)
-        self.producer = Producer(self.connection, self._settings)
-        self.members = Members(self.connection, self._settings.request_timeout, "taffrail-python")
+        sources, name = _credentials.take_sources(rest), rest.pop("profile", None)
+        profile = _profile.resolve(_joined(bootstrap), name, sources, os.environ)
+        settings = self._settings = Settings(**rest)
+        _host.cooperate_with_gevent()
+        self.connection = Connection(profile, settings)
+        self._sender = Sender(self.connection, settings)
+        self.producer = Producer(self._sender)
+        self.members = Members(self.connection, settings.request_timeout, settings.client_id)
         self._writers: set[Writer] = set()
 
+    def start(self) -> None:
+        """Starts the threads. They end at `close`, or once the producer is garbage and idle."""
+        self._sender.start()
+        weakref.finalize(self.producer, self._sender.abandon).atexit = False
+        _host.flush_at_exit(self._sender)
+
     def open(self) -> Steps[None]:
+        self.connection.require_open()
         try:
-            yield from self.connection.greet(self._settings.connect_timeout)
+            if self._settings.wait_for_broker:
+                yield from self.connection.greet(self._settings.connect_timeout)
         except BaseException as error:
-            self.connection.close()
+            run(self.producer.stop())
             if isinstance(error, TaffrailError) and error.reason == "UNAVAILABLE":
                 error.message += "; check the address, and whether the cluster uses TLS"
             raise
+        self._sender.is_open = True
+        self._sender.hurry()
 
-    def close(self) -> Steps[None]:
+    def close(self, timeout: float | None) -> Steps[None]:
+        deadline = _checks.deadline(timeout)
         if Process.forks != self.connection.forks:
             return
         try:
-            yield from self.members.close()
-            self.producer.refuse_records()
-            try:
-                yield from self.producer.flush()
-            except TaffrailError:
-                yield from self._leave()
-                raise
-            yield from self._leave()
-        finally:
-            self.connection.close()
-            self.producer.stop()
-
-    def _leave(self) -> Steps[None]:
-        for writer in list(self._writers):
-            yield from writer.close()
+            yield from self.members.close(deadline)  # first, because handlers may still send
+            self._sender.accepting = False
+            yield from self.producer.settle(deadline)
+            for writer in list(self._writers):
+                yield from within(deadline, writer.close())
+            yield from self.producer.stop()
+        except BaseException:  # a cancelled operation cannot yield, and this takes only a moment
+            run(self.producer.stop())
+            raise
+        deadline = max(deadline, time.monotonic() + _CALLBACK_SECONDS)
+        yield from self.producer.await_callbacks(deadline)
+        self.producer.raise_unseen()
 
     # Records
 
     def writer(self, group: "str | Controls", name: str, timeout: float) -> Writer:
+        self.connection.require_open()
+        _checks.text("name", name, empty=True)
+        _checks.seconds("timeout", timeout)
         if not 0.001 <= timeout <= 900:
             raise ValueError(f"timeout must be 0.001 to 900 s, but is {timeout}")
         terms = OpenWriterRequest(name=name, timeout_ms=int(timeout * 1000))
-        if isinstance(group, str):
+        if not isinstance(group, Controls):
+            _checks.text("group", group)
             terms.group_id, source = group, None
         else:
             source = group._subscription
@@ -82,7 +100,7 @@ class Session:
     # Administration
 
     def _call(self, request: object, changes: bool = False) -> Steps[Any]:
-        Process.require(self.connection.forks)
+        self.connection.require_open()
         method = type(request).__name__.removesuffix("Request")
         stub = GroupServiceStub if "Group" in method else AdminServiceStub
         return result_of(in_thread(lambda: self.connection.call(stub, method, request, changes)))
@@ -102,13 +120,17 @@ class Session:
     def create_topic(
         self, name: str, partitions: int, replicas: int, config: Mapping[str, str], exist_ok: bool
     ) -> Steps[None]:
+        _checks.flag("exist_ok", exist_ok)
+        for setting, value in dict(config).items():
+            _checks.text(f"the value of {setting}", value, empty=True)
         request = admin.CreateTopicRequest(
             topic=name, partition_count=partitions, replication_factor=replicas, configs=config
         )
         try:
             yield from self._call(request, True)
         except TaffrailError as error:
-            if not exist_ok or error.reason != "TOPIC_EXISTS":
+            # With `maybe_stored`, the call has probably met its own earlier attempt.
+            if error.reason != "TOPIC_EXISTS" or not (exist_ok or error.maybe_stored):
                 raise
 
     def add_partitions(self, name: str, total: int) -> Steps[None]:
@@ -117,7 +139,11 @@ class Session:
         )
 
     def delete_topic(self, name: str) -> Steps[None]:
-        yield from self._call(admin.DeleteTopicRequest(topic=name), True)
+        try:
+            yield from self._call(admin.DeleteTopicRequest(topic=name), True)
+        except TaffrailError as error:
+            if error.reason != "UNKNOWN_TOPIC" or not error.maybe_stored:
+                raise
 
     def list_topics(self) -> Steps[list[admin.TopicSummary]]:
         return list((yield from self._pages(admin.ListTopicsRequest())).topics)
@@ -133,6 +159,7 @@ class Session:
         return self._pages(groups.DescribeGroupRequest(group_id=group))
 
     def reset_group(self, group: str, to: Start, topic: str) -> Steps[None]:
+        _checks.text("topic", topic, empty=True)  # protobuf would take None for all topics
         request = groups.ResetGroupOffsetsRequest(
             group_id=group, topic=topic, to=start_position(to)
         )
@@ -143,3 +170,15 @@ class Session:
 
     def delete_group(self, group: str) -> Steps[None]:
         yield from self._call(groups.DeleteGroupRequest(group_id=group), True)
+
+
+def _joined(bootstrap: Addresses | None) -> str | None:
+    if bootstrap is None or isinstance(bootstrap, str):
+        return bootstrap
+    if not isinstance(bootstrap, Collection) or not all(
+        isinstance(each, str) for each in bootstrap
+    ):
+        raise TypeError('bootstrap must be "host:port,host:port", or a list of "host:port"')
+    if not bootstrap:
+        raise ValueError("bootstrap must name at least one broker")
+    return ",".join(bootstrap)

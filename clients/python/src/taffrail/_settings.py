@@ -2,16 +2,19 @@
 """Options of the public functions, with their defaults."""
 
 import os
-from collections.abc import Sequence
+import re
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Literal, TypeAlias, TypedDict
 
+from taffrail import _checks
 from taffrail.v1 import log_service_pb2 as log
 
 Compression: TypeAlias = Literal["none", "gzip", "snappy", "lz4", "zstd"]
 Start: TypeAlias = Literal["earliest", "latest"] | datetime | int
 """An end of the log, a time, an offset, or -n for the last n records of each partition."""
+Addresses: TypeAlias = str | Sequence[str]
 Topics: TypeAlias = str | Sequence[str]
 
 
@@ -23,6 +26,12 @@ class Options(TypedDict, total=False):
     tls_cert: str | os.PathLike[str]
     tls_key: str | os.PathLike[str]
     token_file: str | os.PathLike[str]
+    tls_ca_pem: str | bytes
+    tls_cert_pem: str | bytes
+    tls_key_pem: str | bytes
+    token: Callable[[], str | Awaitable[str]]
+    client_id: str
+    wait_for_broker: bool
     compression: Compression
     batch_bytes: int
     linger: float
@@ -41,19 +50,28 @@ class Settings:
     delivery_timeout: float = 120
     request_timeout: float = 30
     connect_timeout: float = 10
+    client_id: str = "taffrail-python"
+    wait_for_broker: bool = True
 
     def __post_init__(self) -> None:
         if self.compression not in ("none", "gzip", "snappy", "lz4", "zstd"):
             raise ValueError(f"expected none, gzip, snappy, lz4 or zstd, not {self.compression!r}")
-        for name, value in vars(self).items():
-            if name != "compression" and (value < 0 or (value == 0 and name != "linger")):
-                raise ValueError(f"{name} must be positive, but is {value}")
+        for name in "batch_bytes", "buffer_bytes":
+            size = getattr(self, name)
+            is_whole = isinstance(size, float) and size.is_integer()  # such as 64e6
+            _checks.integer(name, int(size) if is_whole else size, 1)
+        for name in "linger", "delivery_timeout", "request_timeout", "connect_timeout":
+            _checks.seconds(name, getattr(self, name), zero=name == "linger")
+        _checks.flag("wait_for_broker", self.wait_for_broker)
+        _checks.text("client_id", self.client_id)
+        if not re.fullmatch("[ -~]{1,128}", self.client_id):
+            raise ValueError("client_id must be at most 128 printable ASCII characters")
 
 
 def start_position(start: Start) -> log.StartPosition:
     if isinstance(start, datetime):
         return log.StartPosition(timestamp_ms=int(start.timestamp() * 1000))
-    if isinstance(start, int):
+    if isinstance(start, int) and not isinstance(start, bool):
         if start < 0:
             return log.StartPosition(last_records=-start)
         return log.StartPosition(position=log.Position(offset=start))

@@ -6,16 +6,20 @@ import secrets
 import threading
 from typing import Any
 
-from taffrail import _errors
-from taffrail._connection import Connection, Line
+from taffrail import _checks, _errors, _tracing
+from taffrail._connection import Connection, Line, Metadata
+from taffrail._entries import OnDelivery
 from taffrail._errors import TaffrailError
 from taffrail._records import Data, Headers, prepare
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, Steps, in_thread, result_of
 from taffrail.v1 import transaction_service_pb2 as api
+from taffrail.v1.records_pb2 import Header
 from taffrail.v1.transaction_service_pb2_grpc import TransactionServiceStub
 
 _CLOSE_SECONDS = 3.0  # the cluster closes an unused writer by itself later
+_MAX_OPEN_SPANS = 10_000
+_ABORTED = TaffrailError("the application ended the transaction", "ABORTED", "TRANSACTION_ABORTED")
 
 
 class Transaction:
@@ -24,6 +28,9 @@ class Transaction:
     def __init__(self) -> None:
         self._request: api.TransactRequest | None = api.TransactRequest()
         self._last: tuple[str, int | None] | None = None
+        self._is_traced = _tracing.is_set_up()
+        self._open_spans: list[OnDelivery] = []
+        self._headers: list[list[Header]] = []
 
     def send(
         self,
@@ -38,12 +45,29 @@ class Transaction:
         """Adds a record. It never waits, so it is no coroutine with asyncio either."""
         if self._request is None:
             raise RuntimeError("the transaction has ended: send inside its `with` block")
-        key, value, encoded, time_ms, _ = prepare(value, key, headers, timestamp_ms)
+        record = prepare(value, key, headers, timestamp_ms)
         entries = self._request.records
         if self._last != (topic, partition):
+            _checks.text("topic", topic)
+            if partition is not None:
+                _checks.integer("partition", partition)
+            self._last = None  # in case a signal handler raises in between
             entries.add(topic=topic, partition=partition)
             self._last = topic, partition
+        if self._is_traced:
+            record, end_span = _tracing.tracer().begin(topic, record)
+            if len(self._open_spans) < _MAX_OPEN_SPANS:
+                self._open_spans.append(end_span)
+            else:
+                end_span(None, None)
+        key, value, encoded, time_ms, _ = record
+        if encoded:
+            self._headers.append(encoded)
         entries[-1].records.add(key=key, value=value, headers=encoded, timestamp_ms=time_ms)
+
+    def _end_spans(self, error: TaffrailError | None) -> None:
+        for end_span in self._open_spans:
+            end_span(None, error)
 
     def _end(self) -> api.TransactRequest:
         request, self._request = self._request, None
@@ -82,6 +106,10 @@ class Writer:
             raise ValueError("fence() needs a producer with a name")
         yield from result_of(in_thread(self._fence))
 
+    def begin(self) -> Transaction:
+        self._connection.require_open()
+        return Transaction()
+
     def commit(self, transaction: Transaction) -> Steps[None]:
         Process.require(self._connection.forks)
         request = transaction._end()
@@ -90,17 +118,21 @@ class Writer:
         lacks_name = self._terms.name and not self._terms.replaces
         if not request.records and not spans and not lacks_name:
             return
+        trace = _tracing.first_context(transaction._headers)
         try:
-            yield from result_of(in_thread(lambda: self._commit(request)))
-        except BaseException:  # also a cancellation: under new grants, both outcomes are safe
+            yield from result_of(in_thread(lambda: self._commit(request, trace)))
+        except BaseException as error:  # also a cancellation: under new grants, any outcome is safe
             self._rewind()
+            transaction._end_spans(error if isinstance(error, TaffrailError) else _ABORTED)
             raise
         if self._source:
             self._source.transacted(spans)
+        transaction._end_spans(None)
 
     def abort(self, transaction: Transaction) -> None:
         transaction._end()
         self._rewind()
+        transaction._end_spans(_ABORTED)
 
     def _rewind(self) -> None:
         if self._source:
@@ -113,18 +145,18 @@ class Writer:
 
     # On threads
 
-    def _call(self, request: object, timeout: float | None = None) -> Any:  # noqa: ANN401
+    def _call(self, request: object, timeout: float | None = None, trace: Metadata = ()) -> Any:  # noqa: ANN401
         method = type(request).__name__.removesuffix("Request")
         changes = isinstance(request, api.TransactRequest)
         line = self._line if self._writer else None
         stub = TransactionServiceStub
-        return self._connection.call(stub, method, request, changes, timeout, line)
+        return self._connection.call(stub, method, request, changes, timeout, line, trace)
 
     def _fence(self) -> None:
         with self._lock:
             self._open()
 
-    def _commit(self, request: api.TransactRequest) -> None:
+    def _commit(self, request: api.TransactRequest, trace: Metadata) -> None:
         with self._lock:
             try:
                 request.writer.CopyFrom(self._open())
@@ -134,7 +166,7 @@ class Writer:
                 return
             request.number = self._number
             try:
-                self._call(request)
+                self._call(request, trace=trace)
                 self._number += 1
             except TaffrailError as error:
                 self._drop()

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Waits that serve both threads and asyncio.
 
-An operation that waits is a generator. It yields a future and the longest time to wait for it, and
+An operation that waits is a generator. It yields an event and the longest time to wait for it, and
 checks its condition again afterwards. `run` and `run_async` drive such a generator.
 """
 
@@ -9,34 +9,47 @@ import asyncio
 import contextlib
 import os
 import threading
+import time
 from collections.abc import Callable, Generator
 from concurrent import futures
-from typing import Any, TypeAlias, TypeVar, cast
+from typing import Any, NamedTuple, TypeAlias, TypeVar, cast
 
 T = TypeVar("T")
-Wait: TypeAlias = tuple[futures.Future[Any], float]
+Wait: TypeAlias = tuple["Change | futures.Future[Any]", float]
 Steps: TypeAlias = Generator[Wait, None, T]
 
 TICK = 1.0  # seconds after which every wait looks at its condition again
 
 
 class Signal:
-    """Source of futures that complete at the next change. The owner's lock guards it."""
+    """Source of events for the next change. It has no lock, so signal handlers may use it.
 
-    __slots__ = ("_next",)
+    Call `wait` before checking the condition, unless a lock keeps `notify` out meanwhile.
+    """
+
+    __slots__ = ("version", "wakers")
 
     def __init__(self) -> None:
-        self._next: futures.Future[None] | None = None
+        self.version = 0
+        self.wakers: set[Callable[[], None]] = set()
 
     def wait(self, seconds: float = TICK) -> Wait:
-        waiting = self._next or futures.Future()
-        self._next = waiting
-        return waiting, min(seconds, TICK)
+        return Change(self, self.version), min(seconds, TICK)
 
     def notify(self) -> None:
-        waiting, self._next = self._next, None
-        if waiting:
-            waiting.set_result(None)
+        self.version += 1
+        for wake in self.wakers.copy() if self.wakers else ():
+            self.wakers.discard(wake)
+            with contextlib.suppress(RuntimeError):  # another thread has released the lock
+                wake()
+
+
+class Change(NamedTuple):
+    signal: Signal
+    version: int
+
+    def done(self) -> bool:
+        return self.signal.version != self.version
 
 
 class Process:
@@ -85,9 +98,30 @@ def result_of(future: futures.Future[T]) -> Steps[T]:
     return future.result()
 
 
+def within(deadline: float, steps: Steps[None]) -> Steps[None]:
+    """Runs an operation, and cancels it at a monotonic time."""
+    with contextlib.closing(steps):
+        for event, seconds in steps:
+            if (left := deadline - time.monotonic()) <= 0:
+                return
+            yield event, min(seconds, left)
+
+
 def block(wait: Wait) -> None:
-    with contextlib.suppress(futures.TimeoutError):
-        wait[0].exception(max(0, wait[1]))
+    event, seconds = wait[0], max(0, wait[1])
+    if not isinstance(event, Change):
+        with contextlib.suppress(futures.TimeoutError):
+            event.exception(seconds)
+        return
+    asleep = threading.Lock()
+    asleep.acquire()
+    wake = asleep.release
+    try:
+        event.signal.wakers.add(wake)
+        if not event.done():
+            asleep.acquire(timeout=seconds)
+    finally:
+        event.signal.wakers.discard(wake)
 
 
 def run(steps: Steps[T]) -> T:
@@ -110,18 +144,23 @@ async def run_async(steps: Steps[T]) -> T:
         steps.close()
 
 
-async def _pass(future: futures.Future[Any], seconds: float) -> None:
+async def _pass(event: Change | futures.Future[Any], seconds: float) -> None:
     """Waits without asyncio.wrap_future, which would cancel a future that other tasks share."""
     loop = asyncio.get_running_loop()
     over = asyncio.Event()
 
-    def wake(_: object) -> None:
+    def wake(_: object = None) -> None:
         with contextlib.suppress(RuntimeError):  # the loop is closed
             loop.call_soon_threadsafe(over.set)
 
-    future.add_done_callback(wake)
-    timer = loop.call_later(seconds, over.set)
+    if isinstance(event, Change):
+        event.signal.wakers.add(wake)
+    else:
+        event.add_done_callback(wake)
+    timer = loop.call_later(0 if event.done() else seconds, over.set)
     try:
         await over.wait()
     finally:
         timer.cancel()
+        if isinstance(event, Change):
+            event.signal.wakers.discard(wake)

@@ -1,19 +1,22 @@
 # SPDX-License-Identifier: Apache-2.0
 """Client for asyncio. It has the names of `taffrail.Client`, which describes them."""
 
+import asyncio
 import contextlib
+import time
 from collections.abc import AsyncIterator, Generator, Mapping, Sequence
 from typing import Self, Unpack
 
 import grpc
 
+from taffrail import _checks, _event_loop
 from taffrail._aio_consumer import Consumer, Reader
+from taffrail._entries import OnDelivery, Ticket
 from taffrail._members import MemberOptions
-from taffrail._outbox import Batch
-from taffrail._producer import Producer
-from taffrail._records import Data, Headers, NewRecord, Stored, prepare
+from taffrail._producer import ClientStats
+from taffrail._records import Data, Headers, NewRecord, Stored
 from taffrail._session import Session
-from taffrail._settings import Options, Start, Topics
+from taffrail._settings import Addresses, Options, Start, Topics
 from taffrail._transactions import Transaction, Writer
 from taffrail._waiting import run_async
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
@@ -29,22 +32,26 @@ __all__ = [
     "connect",
 ]
 
+_TURN_SECONDS = 0.02  # after which a loop of `send` gives way to other tasks
 
-def connect(bootstrap: str | None = None, **options: Unpack[Options]) -> "Client":
+
+def connect(bootstrap: Addresses | None = None, **options: Unpack[Options]) -> "Client":
     """Returns a client that connects in `async with`, or when it is awaited."""
-    return Client(Session(bootstrap, options))
+    token = None
+    if callable(function := options.get("token")):
+        token = options["token"] = _event_loop.Token(function)
+    session = Session(bootstrap, options)
+    session.start()
+    return Client(session, token)
 
 
-class Delivery:
+class Delivery(Ticket):
     """Record that is being sent."""
 
-    __slots__ = ("_batch", "_index", "_producer")
-
-    def __init__(self, producer: Producer, batch: Batch, index: int) -> None:
-        self._producer, self._batch, self._index = producer, batch, index
+    __slots__ = ()
 
     async def result(self, timeout: float | None = None) -> Stored:
-        return await run_async(self._producer.result(self._batch, self._index, timeout))
+        return await run_async(self._producer.result(self, timeout))
 
 
 class TransactionalProducer:
@@ -58,7 +65,7 @@ class TransactionalProducer:
 
     @contextlib.asynccontextmanager
     async def transaction(self) -> AsyncIterator[Transaction]:
-        transaction = Transaction()
+        transaction = self._writer.begin()
         try:
             yield transaction
         except BaseException:
@@ -73,14 +80,18 @@ class TransactionalProducer:
 class Client:
     """Connection to a cluster, for all tasks. Use it in `async with`."""
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, token: _event_loop.Token | None) -> None:
         self._session = session
         self._producer = session.producer
+        self._token = token
+        self._turn_end = 0.0
 
     def __await__(self) -> Generator[object, None, Self]:
         return self.__aenter__().__await__()
 
     async def __aenter__(self) -> Self:
+        if self._token:
+            self._token.loop = asyncio.get_running_loop()
         await run_async(self._session.open())
         return self
 
@@ -96,13 +107,25 @@ class Client:
         headers: Headers | None = None,
         partition: int | None = None,
         timestamp_ms: int | None = None,
+        on_delivery: OnDelivery | None = None,
     ) -> Delivery:
-        producer = self._producer
-        record = prepare(value, key, headers, timestamp_ms)
-        added = producer.offer(topic, record, partition)
-        if added is None:
-            added = await run_async(producer.send(topic, record, partition))
-        return Delivery(producer, *added)
+        """Buffers a record. `on_delivery` is a plain function, and runs on this event loop.
+
+        A call that is cancelled while the buffer is full sends nothing. Any other may have.
+        """
+        if on_delivery is not None:
+            _checks.plain_function("on_delivery", on_delivery)
+            on_delivery = _event_loop.on_this_loop(on_delivery)
+        delivery = Delivery()
+        gate = self._producer.offer(
+            delivery, topic, value, key, headers, partition, timestamp_ms, on_delivery
+        )
+        if gate is not None:
+            await run_async(self._producer.enter(gate))
+        if time.monotonic() > self._turn_end:  # only now, so that no later call overtakes this one
+            await asyncio.sleep(0)
+            self._turn_end = time.monotonic() + _TURN_SECONDS
+        return delivery
 
     async def append(
         self,
@@ -114,8 +137,11 @@ class Client:
     ) -> Stored:
         return await run_async(self._producer.append(topic, records, partition, expected_offset))
 
-    async def flush(self) -> None:
-        await run_async(self._producer.flush())
+    async def flush(self, timeout: float | None = None) -> None:
+        await _event_loop.with_callbacks(self._producer.flush(timeout))
+
+    def stats(self) -> ClientStats:
+        return self._producer.stats()
 
     def consume(self, topics: Topics, group: str, **options: Unpack[MemberOptions]) -> Consumer:
         return Consumer(self._session.members.member(topics, group, options), self._producer)
@@ -133,7 +159,8 @@ class Client:
         until_end: bool = False,
         partitions: Sequence[int] = (),
     ) -> Reader:
-        return Reader(self._session.members.reader(topic, start, until_end, partitions))
+        feed = self._session.members.reader(topic, start, until_end, partitions)
+        return Reader(feed, self._producer)
 
     async def create_topic(
         self,
@@ -173,7 +200,9 @@ class Client:
         await run_async(self._session.delete_group(group))
 
     def open_channel(self) -> grpc.Channel:
+        if self._token:
+            self._token.require_free_loop()
         return self._session.connection.open_channel()
 
-    async def close(self) -> None:
-        await run_async(self._session.close())
+    async def close(self, timeout: float | None = None) -> None:
+        await _event_loop.with_callbacks(self._session.close(timeout))

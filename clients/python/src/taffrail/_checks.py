@@ -1,0 +1,60 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checks of the arguments of public calls. Each raises TypeError or ValueError."""
+
+import inspect
+import math
+import numbers
+import time
+import types
+
+_LAZY = inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
+
+
+def _wrong_type(name: str, expected: str, value: object) -> TypeError:
+    return TypeError(f"{name} must be {expected}, but is of type {type(value).__name__}")
+
+
+def seconds(name: str, value: object, zero: bool = True) -> None:
+    if isinstance(value, bool) or not isinstance(value, numbers.Real):
+        raise _wrong_type(name, "a number of seconds", value)
+    if not (float(value) > 0 or (zero and float(value) == 0)):  # also refuses NaN
+        raise ValueError(f"{name} must be {'at least 0' if zero else 'positive'}, but is {value}")
+
+
+def deadline(timeout: float | None) -> float:
+    """Returns the monotonic time at which a call's timeout ends. None never ends."""
+    if timeout is None:
+        return math.inf
+    seconds("timeout", timeout)
+    return time.monotonic() + timeout
+
+
+def integer(name: str, value: object, lowest: int = 0) -> None:
+    if isinstance(value, bool) or not isinstance(value, numbers.Integral):
+        raise _wrong_type(name, "an int", value)
+    if not lowest <= int(value) < 1 << 63:
+        raise ValueError(f"{name} must be at least {lowest} and below 2**63, but is {value}")
+
+
+def flag(name: str, value: object) -> None:
+    if value not in (True, False):
+        raise _wrong_type(name, "True or False", value)
+
+
+def text(name: str, value: object, empty: bool = False) -> None:
+    if not isinstance(value, str):
+        raise _wrong_type(name, "a str", value)
+    if not value and not empty:
+        raise ValueError(f"{name} must not be empty")
+
+
+def plain_function(name: str, value: object) -> None:
+    """Refuses a function whose body does not run when it is called."""
+    function = value.__func__ if isinstance(value, types.MethodType) else value
+    if isinstance(function, types.FunctionType) and not function.__code__.co_flags & _LAZY:
+        return  # `inspect` would take longer than the rest of `send`
+    if not callable(value):
+        raise _wrong_type(name, "a function", value)
+    kinds = inspect.iscoroutinefunction, inspect.isgeneratorfunction, inspect.isasyncgenfunction
+    if any(is_kind(each) for each in (value, type(value).__call__) for is_kind in kinds):
+        raise TypeError(f"{name} must be a plain function, without `async def` or `yield`")

@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Ties to the process that runs a client: gevent, and the end of the program."""
+
+import atexit
+import functools
+import sys
+import time
+import weakref
+
+from taffrail._producer import Producer
+from taffrail._sender import Sender
+from taffrail._waiting import Process, run
+
+EXIT_SECONDS = 10.0
+_senders: set[weakref.ref[Sender]] = set()  # a sender's threads keep it alive
+
+
+def cooperate_with_gevent() -> None:
+    """Moves gRPC's waits out of gevent's loop, where they would block all greenlets."""
+    monkey = sys.modules.get("gevent.monkey")
+    if monkey and monkey.is_module_patched("threading"):
+        _init_gevent(Process.forks)
+
+
+@functools.cache
+def _init_gevent(forks: int) -> None:
+    """Runs once in each process."""
+    from grpc.experimental import gevent
+
+    gevent.init_gevent()
+
+
+def flush_at_exit(sender: Sender) -> None:
+    _senders.add(weakref.ref(sender, _senders.discard))
+    multiprocessing = sys.modules.get("multiprocessing")
+    if multiprocessing and multiprocessing.parent_process():
+        _watch_child(Process.forks)
+
+
+@functools.cache
+def _watch_child(forks: int) -> None:
+    """Runs once in a child of multiprocessing, which ends without `atexit`."""
+    from multiprocessing.util import Finalize
+
+    Finalize(None, _flush_all, exitpriority=0)
+
+
+@atexit.register
+def _flush_all() -> None:
+    """Leaves a client open unless its time is up, because later exit handlers may still send."""
+    deadline = time.monotonic() + EXIT_SECONDS
+    for reference in _senders.copy():
+        sender = reference()
+        if sender and sender.connection.forks == Process.forks:
+            producer, is_settled = Producer(sender), False
+            sender.is_exiting = True
+            try:
+                is_settled = run(producer.settle(deadline))
+                run(producer.settle(0))  # a further turn hands over the last warnings
+            finally:
+                if not is_settled:
+                    run(producer.stop())
+                producer.log_drops()

@@ -1,0 +1,101 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Spans of sent records (docs/traces.md). OpenTelemetry is used only if the application has it."""
+
+import functools
+import sys
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from taffrail._entries import OnDelivery
+from taffrail._errors import TaffrailError
+from taffrail._records import Prepared, Record, Stored, prepare
+from taffrail.v1 import records_pb2 as wire
+
+if TYPE_CHECKING:
+    from opentelemetry.context import Context
+    from opentelemetry.trace import Span
+
+_NAMES = ("traceparent", "tracestate")
+_MAX_STATE_BYTES = 512  # a broker keeps no more
+_PARENT_BYTES = 55
+
+
+def trace_context(record: Record) -> "Context":
+    """Returns the context in which a record was sent, as the parent of a span or for a link.
+
+    It needs the package opentelemetry-api. Without a valid header, the context is empty.
+    """
+    from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
+
+    carrier = {name: data.decode("latin-1") for name, data in record.headers if name in _NAMES}
+    return TraceContextTextMapPropagator().extract(carrier)
+
+
+def first_context(records: Iterable[Iterable[wire.Header]]) -> tuple[tuple[str, str], ...]:
+    """Returns the context for a request, from the headers of its first record that is sampled.
+
+    Without one, any context serves, so that the broker does not sample the request by itself.
+    """
+    chosen: dict[str, bytes] = {}
+    for headers in records:
+        found = {each.key: each.value for each in headers if each.key in _NAMES}
+        if len(parent := found.get("traceparent", b"")) == _PARENT_BYTES:
+            if parent[-1] in b"13579bdf":
+                chosen = found
+                break
+            chosen = chosen or found
+    return tuple(
+        (name, data.decode())
+        for name, data in chosen.items()
+        if len(data) <= _MAX_STATE_BYTES and data.isascii() and data.decode().isprintable()
+    )
+
+
+class Tracer:
+    """Recorder of the spans `send TOPIC`. Thread-safe."""
+
+    def __init__(self) -> None:
+        from opentelemetry import trace
+        from opentelemetry.trace.propagation.tracecontext import TraceContextTextMapPropagator
+
+        self._tracer = trace.get_tracer("taffrail")
+        self._kind = trace.SpanKind.PRODUCER
+        self._failed = trace.StatusCode.ERROR
+        self._context_of = trace.set_span_in_context
+        self._propagator = TraceContextTextMapPropagator()
+
+    def begin(self, topic: str, record: Prepared) -> tuple[Prepared, OnDelivery]:
+        """Starts a span. Returns the record with its headers, and the function that ends it."""
+        attributes = {
+            "messaging.system": "taffrail",
+            "messaging.operation.name": "send",
+            "messaging.destination.name": topic,
+        }
+        span = self._tracer.start_span(f"send {topic}", kind=self._kind, attributes=attributes)
+        key, value, headers, time_ms, _ = record
+        pairs = [(each.key, each.value) for each in headers or ()]
+        if all(name != "traceparent" for name, _ in pairs):
+            carrier: dict[str, str] = {}
+            self._propagator.inject(carrier, self._context_of(span))
+            record = prepare(value, key, [*pairs, *carrier.items()], time_ms)
+        return record, functools.partial(self._end, span)
+
+    def _end(self, span: "Span", stored: Stored | None, error: TaffrailError | None) -> None:
+        if stored:
+            span.set_attribute("messaging.destination.partition.id", str(stored.partition))
+        if stored and stored.offset is not None:
+            span.set_attribute("taffrail.offset", stored.offset)
+        if error:
+            span.set_attribute("error.type", error.reason)
+            span.set_status(self._failed, error.message)
+        span.end()
+
+
+tracer = functools.cache(Tracer)
+
+
+def is_set_up() -> bool:
+    """Returns whether the application has set a tracer provider. Imports nothing."""
+    provider = getattr(sys.modules.get("opentelemetry.trace"), "get_tracer_provider", None)
+    unset = ("ProxyTracerProvider", "NoOpTracerProvider")
+    return provider is not None and type(provider()).__name__ not in unset

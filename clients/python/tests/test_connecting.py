@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests wrong use, credentials and time limits, with a port that refuses connections."""
+
+import asyncio
+import json
+import math
+import socket
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import grpc
+from google.rpc import code_pb2, error_details_pb2, status_pb2
+
+import taffrail
+import taffrail.aio
+from taffrail.v1 import admin_service_pb2_grpc as admin
+from taffrail.v1.admin_service_pb2 import ListTopicsResponse
+
+
+async def coroutine_function(*arguments: object) -> None:
+    pass
+
+
+class TakenName(admin.AdminServiceServicer):
+    """Broker that has each topic already. The first answer for the topic "lost" gets lost."""
+
+    has_failed = False
+
+    def ListTopics(self, request, context) -> ListTopicsResponse:
+        return ListTopicsResponse()
+
+    def CreateTopic(self, request, context) -> None:
+        if request.topic == "lost" and not self.has_failed:
+            self.has_failed = True
+            context.abort(grpc.StatusCode.UNAVAILABLE, "no answer")
+        status = status_pb2.Status(code=code_pb2.ALREADY_EXISTS)
+        info = error_details_pb2.ErrorInfo(domain="taffrail.io", reason="TOPIC_EXISTS")
+        status.details.add().Pack(info)
+        context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
+        context.abort(grpc.StatusCode.ALREADY_EXISTS, "")
+
+
+class ConnectingTest(unittest.TestCase):
+    def setUp(self) -> None:
+        deaf = self.enterContext(socket.socket())
+        deaf.bind(("127.0.0.1", 0))
+        self.address = f"127.0.0.1:{deaf.getsockname()[1]}"
+
+    def connect(self, *others: str, **options) -> taffrail.Client:
+        client = taffrail.connect([self.address, *others], wait_for_broker=False, **options)
+        self.addCleanup(client.close, 0)
+        return client
+
+    def test_wrong_options_are_refused_without_showing_a_secret(self) -> None:
+        for options in (
+            {"lingr": 1},
+            {"linger": math.nan},
+            {"delivery_timeout": "5"},
+            {"buffer_bytes": 0.5},
+            {"client_id": "two\nlines"},
+            {"token": "secret"},
+            {"token": coroutine_function},
+            {"token": str, "token_file": "token"},
+            {"tls_ca_pem": "secret"},
+            {"tls_key_pem": "-----BEGIN secret"},
+            {"tls_ca": "-----BEGIN secret"},
+        ):
+            with self.subTest(options):
+                with self.assertRaises((TypeError, ValueError)) as raised:
+                    self.connect(**options)
+                self.assertNotIn("secret", str(raised.exception))
+        self.assertRaises(ValueError, taffrail.connect, [])
+        self.assertRaises(TypeError, taffrail.connect, ("127.0.0.1", 1))
+
+    def test_wrong_calls_are_refused_at_once(self) -> None:
+        client = self.connect()
+        calls = (
+            lambda: client.send(None, "v"),
+            lambda: client.send("", "v"),
+            lambda: client.send("t", "v", key=7),
+            lambda: client.send("t", "v", partition=0.0),
+            lambda: client.send("t", "v", headers=("id", "42")),
+            lambda: client.send("t", "v", on_delivery=coroutine_function),
+            lambda: client.append("t", ["four"]),
+            lambda: client.append("t", [taffrail.NewRecord("v")], expected_offset=1.0),
+            lambda: client.flush(math.nan),
+            lambda: client.close(-1),
+            lambda: client.create_topic("t", config={"retention.ms": 5}),
+            lambda: client.reset_group("g", "latest", topic=None),
+            lambda: client.transactional_producer(None),
+        )
+        for number, call in enumerate(calls):
+            with self.subTest(number):
+                self.assertRaises((TypeError, ValueError), call)
+
+    def test_flush_keeps_records_and_close_fails_them(self) -> None:
+        client, errors = self.connect(), []
+        for _ in range(3):
+            client.send("t", "v", on_delivery=lambda _, error: errors.append(error.reason))
+        self.assertRaisesRegex(TimeoutError, "3 records", client.flush, 0)
+        stats = json.loads(json.dumps(client.stats()))
+        self.assertEqual((False, 3), (stats["healthy"], stats["buffered"]))
+        with self.assertLogs("taffrail") as logs:
+            self.assertRaisesRegex(taffrail.TaffrailError, "CLIENT_CLOSED", client.close, 0)
+        self.assertIn("dropped 3 records for topic t", str(logs.output))
+        client.flush()
+        self.assertEqual(["CLIENT_CLOSED"] * 3, errors)
+
+    def test_a_token_function_that_hangs_does_not_hold_up_connect(self) -> None:
+        over = threading.Event()
+        self.addCleanup(over.set)
+        with self.assertLogs("taffrail"), self.assertRaisesRegex(Exception, "did not return"):
+            taffrail.connect(self.address, token=over.wait, connect_timeout=0.1)
+
+    def test_an_async_token_function_runs_on_its_loop_again_after_a_failure(self) -> None:
+        async def main() -> None:
+            loops = asyncio.Queue()
+
+            async def token() -> str:
+                loops.put_nowait(asyncio.get_running_loop())
+                raise OSError("the vault is down")
+
+            async with taffrail.aio.connect(self.address, token=token, wait_for_broker=False):
+                for _ in range(2):
+                    self.assertIs(asyncio.get_running_loop(), await loops.get())
+
+        with self.assertLogs("taffrail") as logs:
+            asyncio.run(asyncio.wait_for(main(), 60))
+        self.assertIn("the vault is down", logs.output[0])
+
+    def test_a_topic_counts_as_created_only_after_an_attempt_that_was_sent(self) -> None:
+        server = grpc.server(self.enterContext(ThreadPoolExecutor(1)))
+        admin.add_AdminServiceServicer_to_server(TakenName(), server)
+        port = server.add_insecure_port("127.0.0.1:0")
+        server.start()
+        self.addCleanup(server.stop, None)
+        client = self.connect(f"127.0.0.1:{port}")
+        client.create_topic("lost")
+        client._session.connection._current = 0  # the port that refuses
+        self.assertRaisesRegex(taffrail.TaffrailError, "TOPIC_EXISTS", client.create_topic, "old")
