@@ -5,7 +5,7 @@ import dis
 import importlib
 import inspect
 import typing
-from collections.abc import Callable, Iterator
+from collections.abc import AsyncIterator, Callable, Iterator
 
 PROTOCOLS = {"__aenter__", "__aiter__", "__await__", "__enter__", "__iter__", "__len__"}
 
@@ -28,6 +28,10 @@ def function_lines(name: str, function: Callable[..., object]) -> Iterator[str]:
         if parameter.default is parameter.empty:
             required.append(parameter.name)
     is_async = inspect.iscoroutinefunction(function) or inspect.isasyncgenfunction(function)
+    if not hasattr(function, "__wrapped__"):  # a context manager keeps the type of its generator
+        is_async |= (
+            typing.get_origin(inspect.signature(function).return_annotation) is AsyncIterator
+        )
     yield f"{name}({', '.join(required)}){' async' if is_async else ''}"
 
 

@@ -1,89 +1,138 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Consumer and reader for asyncio."""
+"""Consumer and reader for asyncio. Those for threads describe their methods."""
 
-import time
-from collections.abc import AsyncIterator, Awaitable, Callable
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator, Callable
+from typing import Self
 
-from taffrail._inbox import Chunk
+from taffrail import _checks
+from taffrail._aio_iterators import Lists, Records
+from taffrail._calls import perform_async
+from taffrail._dispatcher import Dispatcher
+from taffrail._feed import Feed
+from taffrail._handlers import Batches, one_by_one
 from taffrail._members import Controls
+from taffrail._policy import OnFailure
 from taffrail._producer import Producer
 from taffrail._records import Record
-from taffrail._retries import Retries
-from taffrail._subscription import TURN_SECONDS, Subscription
-from taffrail._waiting import run_async
+from taffrail._waiting import run, run_async
+from taffrail._workers import Tasks
+
+_PIN_SECONDS = 2  # `read` is no coroutine, so it blocks the event loop to find "latest"
 
 
 class Reader:
-    """Records for one loop. Leaving the loop closes the reader."""
+    """Records for one loop. Leaving the loop closes the reader, except in `async with`."""
 
-    def __init__(self, subscription: Subscription) -> None:
-        self._subscription = subscription
+    def __init__(self, feed: Feed, producer: Producer) -> None:
+        feed.is_async = True
+        self._feed = feed
+        self._producer = producer  # the client ends when that is collected
+        run(feed.pin_start(_PIN_SECONDS))
 
-    async def __aiter__(self) -> AsyncIterator[Record]:
-        clock = time.monotonic
-        try:
-            while chunk := await run_async(self._subscription.next_chunk()):
-                until = clock() + TURN_SECONDS
-                for record in chunk.records:
-                    chunk.given += 1
-                    yield record
-                    chunk.done += 1
-                    if chunk.interrupted or clock() > until:
-                        break
-        finally:
-            await self.close()
+    async def __aenter__(self) -> Self:
+        self._feed.hold()
+        return self
 
-    async def batches(self, max_records: int | None = None) -> AsyncIterator[list[Record]]:
-        try:
-            while chunk := await run_async(self._subscription.next_chunk()):
-                yield self._subscription.give(chunk, max_records)
-                chunk.done = chunk.given
-        finally:
-            await self.close()
+    async def __aexit__(self, *failure: object) -> None:
+        await self.close()
+
+    def __aiter__(self) -> AsyncIterator[Record]:
+        return Records(self._feed, self)
+
+    def batches(self, max_records: int | None = None) -> AsyncIterator[list[Record]]:
+        if max_records is not None:
+            _checks.integer("max_records", max_records, lowest=1)
+        return Lists(self._feed, self, max_records)
 
     async def close(self) -> None:
-        await run_async(self._subscription.close())
+        await perform_async(self._feed.close())
 
 
 class Consumer(Reader, Controls):
-    """Member of a group. It joins when the loop begins."""
+    """Member of a group. It joins when the loop begins.
 
-    def __init__(self, subscription: Subscription, producer: Producer) -> None:
-        super().__init__(subscription)
-        self._producer = producer
+    Handlers and callbacks run on the event loop. Their results are awaited if they are awaitable.
+    """
 
-    async def commit(self) -> None:
-        await run_async(self._subscription.commit())
+    def __init__(self, feed: Feed, producer: Producer) -> None:
+        Reader.__init__(self, feed, producer)
+        Controls.__init__(self, feed, producer)
 
-    async def run(
+    @contextlib.asynccontextmanager
+    async def _loop(self, stays_open: bool = False) -> AsyncIterator[None]:
+        loop = self._feed.begin()
+        try:
+            yield
+        finally:
+            if closing := self._feed.end(loop, stays_open=stays_open):
+                await perform_async(closing)
+
+    async def poll(self, max_records: int = 500, timeout: float = 1.0) -> list[Record]:
+        _checks.integer("max_records", max_records, lowest=1)
+        _checks.seconds("timeout", timeout)
+        async with self._loop(stays_open=True):
+            await asyncio.sleep(0)  # first, because a cancellation must not lose the list
+            return await perform_async(self._feed.poll(max_records, timeout))
+
+    async def commit(self, record: Record | None = None) -> bool:
+        return await run_async(self._feed.commit(record))
+
+    async def process(
         self,
-        handler: Callable[[Record], Awaitable[object]],
+        handler: Callable[[Record], object],
         *,
-        attempts: int = 3,
+        concurrency: int = 1,
+        on_failure: OnFailure | None = None,
+        attempts: int | None = None,
         backoff: float = 1.0,
         dead_letter: str | None = None,
     ) -> None:
-        retries = Retries(self._subscription, self._producer, attempts, backoff, dead_letter)
-        try:
-            await run_async(retries.check())
-            while chunk := await run_async(self._subscription.next_chunk()):
-                until = time.monotonic() + TURN_SECONDS
-                while chunk.goes_on(until - time.monotonic()):
-                    await _handle(handler, chunk, retries)
-        finally:
-            await self.close()
+        """A cancellation also cancels the running handlers, whereas `stop` lets them finish."""
+        _checks.integer("concurrency", concurrency, lowest=1)
+        retries = self._retries("process", handler, on_failure, attempts, backoff, dead_letter)
+        async with self._loop():
+            if concurrency == 1:
+                return await perform_async(one_by_one(self._feed, handler, retries))
+            tasks = Tasks(concurrency)
+            dispatcher = Dispatcher(self._feed, handler, retries, concurrency, tasks.spawn)
+            try:
+                await perform_async(dispatcher.run())
+            except asyncio.CancelledError:
+                tasks.cancel()
+                raise
+            finally:
+                await perform_async(dispatcher.drain())
 
+    async def process_batches(
+        self,
+        handler: Callable[[list[Record]], object],
+        *,
+        max_records: int = 500,
+        max_wait: float = 1.0,
+        on_failure: OnFailure | None = None,
+        attempts: int | None = None,
+        backoff: float = 1.0,
+        dead_letter: str | None = None,
+    ) -> None:
+        _checks.integer("max_records", max_records, lowest=1)
+        _checks.seconds("max_wait", max_wait)
+        retries = self._retries(
+            "process_batches", handler, on_failure, attempts, backoff, dead_letter
+        )
+        async with self._loop():
+            await perform_async(Batches(self._feed, handler, retries).run(max_records, max_wait))
 
-async def _handle(
-    handler: Callable[[Record], Awaitable[object]], chunk: Chunk, retries: Retries
-) -> None:
-    chunk.given = chunk.done + 1
-    for attempt in range(1, retries.attempts + 1):
-        try:
-            await handler(chunk.records[chunk.done])
-        except Exception as error:
-            if not await run_async(retries.after_failure(chunk, attempt, error)):
-                return
-        else:
-            chunk.done += 1
-            return
+    async def run(
+        self,
+        handler: Callable[[Record], object],
+        *,
+        on_failure: OnFailure | None = None,
+        attempts: int | None = None,
+        backoff: float = 1.0,
+        dead_letter: str | None = None,
+    ) -> None:
+        retries = self._retries("run", handler, on_failure, attempts, backoff, dead_letter)
+        async with self._loop():
+            await perform_async(one_by_one(self._feed, handler, retries))

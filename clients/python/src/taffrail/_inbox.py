@@ -1,110 +1,49 @@
 # SPDX-License-Identifier: Apache-2.0
 """State of a consumer: partitions, positions and records. No I/O, and no lock of its own."""
 
-from collections import deque
-from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass, field
-from typing import NamedTuple
+from bisect import bisect_left
+from collections import defaultdict, deque
+from collections.abc import Callable, Collection, Iterable, Sequence
+from typing import Literal, TypeAlias
 
+from taffrail._backlog import MAX_BYTES, Backlog
+from taffrail._partition import Chunk, Partition, Position, Reading, Span, TopicPartition
 from taffrail._records import Record
 from taffrail.v1 import group_service_pb2 as api
-from taffrail.v1 import log_service_pb2 as log
 
+Event: TypeAlias = Literal["on_assigned", "on_revoked", "on_lost"]
+Commits: TypeAlias = list[tuple[Partition, Position]]
 
-class Position(NamedTuple):
-    """Offset of the next record, and the leader epoch of the one before it."""
-
-    offset: int
-    epoch: int | None
-
-    @classmethod
-    def of(cls, granted: api.GroupPosition) -> "Position":
-        at = granted.position
-        return cls(at.offset, at.leader_epoch if at.HasField("leader_epoch") else None)
-
-    def is_after(self, other: "Position") -> bool:
-        """Compares as the coordinator does: a later epoch counts before a higher offset."""
-        if self.epoch is None or other.epoch is None or self.epoch == other.epoch:
-            return self.offset > other.offset
-        return self.epoch > other.epoch
-
-
-@dataclass(eq=False)
-class Partition:
-    """Partition under one grant. Its positions are in the order in which a record passes them."""
-
-    granted: api.GroupPosition
-    received: Position
-    taken: Position
-    processed: Position
-    stored: Position
-    from_offset: int  # end of the last transaction's records, or the assigned position
-    seeks: int = 0  # not confirmed yet
-    paused: bool = False
-    revoked: bool = False
-    released: bool = False
-    held: list["Chunk"] = field(default_factory=list)  # while it is paused
-
-    def at(self, position: Position) -> api.GroupPosition:
-        granted = api.GroupPosition()
-        granted.CopyFrom(self.granted)
-        granted.position.CopyFrom(log.Position(offset=position.offset, leader_epoch=position.epoch))
-        return granted
-
-
-@dataclass(eq=False, slots=True)
-class Chunk:
-    """Records of one response. The application counts `done` and `given` without a lock."""
-
-    partition: Partition
-    records: Sequence[Record]
-    start: Position
-    end: Position
-    given: int = 0  # records that the application has got
-    done: int = 0  # and finished
-    spanned: int = 0  # of the given records, those that a Span has
-    interrupted: bool = False  # it must return the chunk after the current record
-    void: bool = False  # a seek has replaced its positions
-
-    def goes_on(self, time_left: float) -> bool:
-        return self.done < len(self.records) and not self.interrupted and time_left > 0
-
-    def position(self, count: int) -> Position:
-        if count == len(self.records):
-            return self.end
-        if count == 0:
-            return self.start
-        last = self.records[count - 1]
-        return Position(last.offset + 1, last.leader_epoch)
-
-
-@dataclass(eq=False)
-class Span:
-    """Records of one grant that a transaction commits."""
-
-    partition: Partition
-    first_offset: int
-    end: Position
-
-    def to_proto(self) -> api.GroupPosition:
-        position = self.partition.at(self.end)
-        # After an unclean election, the first record can be the lower one.
-        gap = sorted((self.partition.from_offset, self.first_offset))
-        position.from_offset, position.gap_end_offset = gap
-        return position
+_BALANCE_SECONDS = 0.1
+_FORMER_READINGS = 16  # that are remembered for each partition
 
 
 class Inbox:
-    """Decisions of a client of Consume, with or without a group (PROTOCOL.md)."""
+    """Decisions of a client of Consume, with or without a group (PROTOCOL.md).
 
-    def __init__(self, terms: api.ConsumeOpen, auto_commit: bool) -> None:
-        self.partitions: dict[tuple[str, int], Partition] = {}
+    A loop has one `current` chunk, between `take` and `finish`. Lists and concurrent handlers
+    borrow several chunks, until `take_back`.
+    """
+
+    def __init__(
+        self, terms: api.ConsumeOpen, auto_commit: bool, events: Collection[Event] = ()
+    ) -> None:
+        self.partitions: dict[TopicPartition, Partition] = {}
+        self.backlog = Backlog()
         self.current: Chunk | None = None
+        self.auto_commit = auto_commit
         self.leaving = False
         self.transactional = False
+        self.lost_count = 0
+        self.warnings: deque[str] = deque()  # for the owner to log
         self._terms = terms
-        self._auto_commit = auto_commit
-        self._queue: deque[Chunk] = deque()
+        self._events = events  # that have callbacks
+        self._changing: dict[Partition, None] = {}  # that await a callback
+        self._former: dict[TopicPartition, deque[Reading]] = defaultdict(
+            lambda: deque(maxlen=_FORMER_READINGS)
+        )
+        self._balanced = 0.0
+        self._is_starved = False
         self._spans: dict[Partition, Span] = {}  # lost grants stay, so that the transaction aborts
         self._send: Callable[[api.ConsumeRequest], None] = _discard
 
@@ -130,12 +69,14 @@ class Inbox:
     def disconnect(self) -> None:
         """Discards the buffer, because the next stream must confirm the ownership first."""
         self._send = _discard
-        self._queue.clear()
         for partition in self.partitions.values():
-            partition.held.clear()
-            partition.received, partition.seeks = partition.taken, 0
+            self.backlog.drop(partition)
+            partition.received = partition.consumed = partition.taken
+            partition.seeks, partition.throttled = 0, False
 
-    def on_response(self, response: api.ConsumeResponse, records: Sequence[Record]) -> None:
+    def on_response(
+        self, response: api.ConsumeResponse, records: Sequence[Record], size: int = 0
+    ) -> None:
         if response.joined.member_id:
             self._terms.membership.member_id = response.joined.member_id
         if response.HasField("changes"):
@@ -143,32 +84,50 @@ class Inbox:
         for partition, position in self._find(response.committed):
             if position.is_after(partition.stored):
                 partition.stored = position
+                if position.offset > partition.received.offset:
+                    partition.gap_end_offset = position.offset
             self._forget_if_stored(partition)
         for partition, _ in self._find(response.sought):
             partition.seeks -= 1
         for partition, end in self._find([response.next] if response.HasField("next") else []):
+            partition.high_watermark = max(response.high_watermark, end.offset)
+            partition.high_watermark_time = self.backlog.now
             if not partition.seeks and not partition.revoked:
-                start, partition.received = partition.received, end
-                if records and records[0].offset < start.offset:  # the start is inside a batch
-                    records = [record for record in records if record.offset >= start.offset]
-                self._queue.append(Chunk(partition, records, start, end))
+                self._receive(partition, records, end, size)
+
+    def _receive(
+        self, partition: Partition, records: Sequence[Record], end: Position, size: int
+    ) -> None:
+        start, partition.received = partition.received, end
+        if end.offset < start.offset:  # the log ends before the position
+            partition.reading.first_offset = min(partition.reading.first_offset, end.offset)
+        if records and records[0].offset < start.offset:  # the start is inside a batch
+            records = records[bisect_left(records, start.offset, key=lambda each: each.offset) :]
+        self.backlog.append(Chunk(partition, records, start, end, size))
+        self._is_starved = False
+        if self.backlog.size >= MAX_BYTES:
+            self._balance(self.partitions.values())
+        else:
+            self.prefetch()
 
     def _change(self, changes: api.AssignmentChanges) -> None:
-        for partition, _ in self._find(changes.lost):
-            self._interrupt(partition)
-            del self.partitions[partition.granted.topic, partition.granted.partition]
+        if lost := [partition for partition, _ in self._find(changes.lost)]:
+            self.lose(lost, "the member was silent or slow for too long, or the group was reset")
         for partition, _ in self._find(changes.revoked):
-            partition.revoked = True
-            if not self._interrupt(partition) and partition not in self._spans:
-                self._release(partition)
+            self._revoke(partition)
         for granted in changes.assigned:
             if not self._find([granted]):  # a reader gets its partitions again on each stream
-                start = Position.of(granted)
                 granted.ClearField("metadata")
-                key = granted.topic, granted.partition
-                self.partitions[key] = Partition(granted, start, start, start, start, start.offset)
+                partition = Partition(granted)
+                if earlier := self.partitions.get(partition.key):
+                    self.lose([earlier], "it was assigned again")
+                self.partitions[partition.key] = partition
+                if self._events:
+                    self._changing[partition] = None
+                else:
+                    partition.announced = True
 
-    def _find(self, positions: Iterable[api.GroupPosition]) -> list[tuple[Partition, Position]]:
+    def _find(self, positions: Iterable[api.GroupPosition]) -> Commits:
         return [
             (partition, Position.of(each))
             for each in positions
@@ -176,9 +135,10 @@ class Inbox:
             and partition.granted.grant == each.grant
         ]
 
+    # Ownership
+
     def holds(self, partition: Partition) -> bool:
-        key = partition.granted.topic, partition.granted.partition
-        return self.partitions.get(key) is partition
+        return self.partitions.get(partition.key) is partition
 
     def _interrupt(self, partition: Partition) -> bool:
         """Returns whether the application is processing a record of the partition."""
@@ -187,62 +147,254 @@ class Inbox:
             return True
         return False
 
-    def _release(self, partition: Partition) -> None:
-        partition.released, partition.taken = True, partition.processed
+    def lose(self, partitions: Sequence[Partition], cause: str) -> None:
+        self._note_given()
+        for partition in partitions:
+            self._interrupt(partition)
+            partition.lost = True
+            self._forget(partition)
+            self._await_callback(partition, bool(self._events))
+        if names := [str(each) for each in partitions if not each.released]:
+            self.lost_count += len(names)
+            self.warnings.append(
+                f"lost partition {', '.join(names)}, so uncommitted records will be repeated: "
+                + cause
+            )
+
+    def _revoke(self, partition: Partition) -> None:
+        partition.revoked = True
+        self.backlog.drop(partition)
+        self._await_callback(partition, "on_revoked" in self._events)
+        self._release_if_free(partition)
+
+    def _release_if_free(self, partition: Partition) -> None:
+        if not partition.revoked or partition.released or partition.lost or self.leaving:
+            return
+        is_used = self._interrupt(partition) or partition.busy or partition in self._spans
+        if is_used or partition in self._changing:
+            return
+        self._warn_of_uncommitted([partition])
+        partition.released, partition.announced = True, False
+        partition.taken = partition.given = partition.processed
         self._send(api.ConsumeRequest(released=[partition.at(partition.processed)]))
         self._forget_if_stored(partition)
 
+    def _warn_of_uncommitted(self, partitions: Iterable[Partition]) -> None:
+        if names := ", ".join(map(str, filter(self.awaits_commit, partitions))):
+            self.warnings.append(
+                f"released {names} with uncommitted records, which will be repeated. "
+                "To avoid that, commit in on_revoked"
+            )
+
+    def awaits_commit(self, partition: Partition) -> bool:
+        by_hand = not self.auto_commit and not self.transactional
+        return by_hand and not partition.released and partition.has_uncommitted()
+
+    def has_stored_all(self) -> bool:
+        partitions = self.partitions.values()
+        return all(each.reading.end_offset <= each.stored.offset for each in partitions)
+
     def _forget_if_stored(self, partition: Partition) -> None:
         if partition.released and not partition.processed.is_after(partition.stored):
-            del self.partitions[partition.granted.topic, partition.granted.partition]
+            self._forget(partition)
 
-    # The application
+    def _forget(self, partition: Partition) -> None:
+        self.backlog.drop(partition)
+        self._end_reading(partition)
+        del self.partitions[partition.key]
+
+    def _end_reading(self, partition: Partition) -> None:
+        if partition.reading.end_offset > partition.reading.first_offset:
+            self._former[partition.key].append(partition.reading)
+
+    def leave(self) -> None:
+        self.finish()
+        self._warn_of_uncommitted(self.partitions.values())
+        self.leaving = True
+        self._send(api.ConsumeRequest(leave=True))
+
+    # Callbacks
+
+    def _await_callback(self, partition: Partition, has_callback: bool) -> None:
+        if has_callback and partition.announced:
+            self._changing[partition] = None
+        else:
+            self._changing.pop(partition, None)
+
+    def next_event(self, is_end: bool = False) -> tuple[Event, list[Partition]] | None:
+        """Returns a callback that is due. Its partitions are busy until `free`."""
+        if not self._events or not (self._changing or is_end):
+            return None
+        free = [each for each in self._changing if is_end or not each.busy]
+        event: Event
+        if due := [each for each in free if each.lost]:
+            event = "on_lost"
+        elif is_end:
+            event, due = "on_revoked", [each for each in self.partitions.values() if each.announced]
+        elif due := [each for each in free if each.revoked]:
+            event = "on_revoked"
+        else:
+            ending = {each.key for each in self._changing if each.lost}
+            rested = (each for each in free if each.resting_until <= self.backlog.now)
+            event, due = "on_assigned", [each for each in rested if each.key not in ending]
+        for partition in due:
+            self._changing.pop(partition, None)
+            partition.busy, partition.announced = True, event == "on_assigned"
+        return (event, sorted(due, key=lambda each: each.key)) if due else None
+
+    def postpone(self, partitions: Iterable[Partition], until: float) -> None:
+        """Called when on_assigned has failed. The application does not know the partitions."""
+        for partition in partitions:
+            partition.announced, partition.resting_until = False, until
+            self._changing.pop(partition, None)
+            if not partition.lost and not partition.revoked:
+                self._changing[partition] = None
+
+    def free(self, partitions: Iterable[Partition]) -> None:
+        for partition in partitions:
+            partition.busy = False
+            self._release_if_free(partition)
+
+    # Flow control
+
+    def tick(self, now: float) -> None:
+        self.backlog.now = now
+        if now - self._balanced >= _BALANCE_SECONDS:
+            self._balanced = now
+            self._balance(self.partitions.values())
+
+    def starve(self) -> None:
+        """Called when the application has to wait for records."""
+        was_starved, self._is_starved = self._is_starved, True
+        if not was_starved and self.backlog.size >= MAX_BYTES:
+            self._balance(self.partitions.values())
+
+    def _balance(self, partitions: Iterable[Partition]) -> None:
+        paused: list[api.GroupPosition] = []
+        resumed: list[api.GroupPosition] = []
+        current = self.current and self.current.partition
+        for each in partitions:
+            if each.paused or each.revoked or (each is current and each.throttled):
+                continue
+            if self.backlog.has_enough(each, self._is_starved) != each.throttled:
+                each.throttled = not each.throttled
+                (paused if each.throttled else resumed).append(each.granted)
+        if (paused or resumed) and not self.leaving:
+            self._send(api.ConsumeRequest(paused=paused, resumed=resumed))
+
+    def prefetch(self) -> None:
+        """Makes room in the broker's window, which may be smaller than the next list."""
+        if self.backlog.demand and not self.backlog.fills_a_list():
+            self._consume([(each, each.received) for each in self.backlog.ready()])
+
+    def _consume(self, positions: Commits) -> None:
+        if news := [(each, to) for each, to in positions if to.is_after(each.consumed)]:
+            for partition, position in news:
+                partition.consumed = position
+            self._send(api.ConsumeRequest(consumed=[each.at(to) for each, to in news]))
+
+    # Loops
 
     def take(self) -> Chunk | None:
-        while self._queue:
-            chunk = self._queue.popleft()
-            partition = chunk.partition
-            if not self.holds(partition) or partition.revoked:
-                continue
-            if partition.paused:
-                partition.held.append(chunk)
-                continue
-            self.current, partition.taken = chunk, chunk.end
-            return chunk
-        return None
+        partition = next(self.backlog.ready(), None)
+        self.current = self.backlog.take(partition) if partition else None
+        return self.current
 
-    def finish(self) -> None:
-        """Takes the current chunk back. Its finished records are processed; the rest is queued."""
-        self._extend_span()
+    def _note_given(self) -> None:
+        if (chunk := self.current) and not chunk.is_void():
+            chunk.partition.hand_over(chunk.position(chunk.given), chunk.records, chunk.given)
+
+    def finish(self) -> int:
+        """Takes the current chunk back, queues its rest, and returns how many records are done."""
+        self._extend_span(self.current)
+        self._note_given()
         chunk, self.current = self.current, None
-        if chunk is None or not self.holds(chunk.partition):
-            return
-        partition = chunk.partition
-        if not chunk.void:
-            reached = partition.taken = chunk.position(chunk.done)
-            if chunk.done < len(chunk.records):
-                rest = Chunk(partition, chunk.records[chunk.done :], reached, chunk.end)
-                self._queue.appendleft(rest)
+        if chunk is None:
+            return 0
+        partition, done = chunk.partition, chunk.done
+        if not chunk.is_void():
+            reached = partition.given = partition.taken = chunk.position(done)
+            if done < len(chunk.records) and not partition.revoked:
+                self.backlog.put_back(chunk.part(done, len(chunk.records)))
             # A gap has no output, so it needs no transaction unless one has records before it.
             is_free = self.transactional and not chunk.records and partition not in self._spans
-            if not self._auto_commit and not is_free:
+            if not self.auto_commit and not is_free:
                 self._send(api.ConsumeRequest(consumed=[partition.at(reached)]))
-            elif chunk.done or not chunk.records:
+            elif done or not chunk.records:
                 partition.processed = reached
                 self._send(api.ConsumeRequest(commits=[partition.at(reached)]))
-        if partition.revoked and partition not in self._spans:
-            self._release(partition)
+            self._balance([partition])
+        self._release_if_free(partition)
+        return done
 
-    def commit(self) -> list[tuple[Partition, Position]]:
+    # Lists and concurrent handlers
+
+    def lend(self, chunks: Sequence[Chunk]) -> None:
+        """Called with chunks from the backlog. Their partitions are busy until `take_back`."""
+        ends = {chunk.partition: chunk.end for chunk in chunks}
+        for partition in ends:
+            partition.busy = True
+        self._consume(list(ends.items()))
+        self._balance(ends)
+        self.prefetch()
+
+    def hand_over(self, chunks: Iterable[Chunk]) -> None:
+        """Lets `commit` and transactions cover the `given` records of lent chunks."""
+        for chunk in chunks:
+            if not chunk.is_void():
+                chunk.partition.hand_over(chunk.position(chunk.given), chunk.records, chunk.given)
+                self._extend_span(chunk)
+
+    def advance(self, chunks: Iterable[Chunk]) -> None:
+        """Commits the `done` records of lent chunks. All earlier ones must be done too."""
+        ends = {each.partition: each.position(each.done) for each in chunks if not each.is_void()}
+        if ends and self.auto_commit and not self.leaving:
+            for partition, end in ends.items():
+                partition.given = partition.processed = end
+            self._send(api.ConsumeRequest(commits=[each.at(to) for each, to in ends.items()]))
+
+    def take_back(self, chunks: Sequence[Chunk]) -> None:
+        """Takes all lent chunks of their partitions, and queues the records that are not done."""
+        for chunk in reversed(chunks):
+            if chunk.done < len(chunk.records) and not chunk.is_void():
+                chunk.partition.given = chunk.partition.taken = chunk.position(chunk.done)
+            # A gap after unfinished records needs no repetition, because the next chunk passes it.
+            if chunk.done < len(chunk.records) and chunk.is_wanted():
+                self.backlog.put_back(chunk.part(chunk.done, len(chunk.records)))
+        for chunk in chunks:
+            chunk.partition.retrying = 0
+        self.free(chunk.partition for chunk in chunks)
+
+    # Controls
+
+    def commit(self) -> Commits:
         """Commits all records that the application has got, and returns the positions."""
-        chunk = self.current
-        wanted = []
-        for partition in self.partitions.values():
-            is_current = chunk and chunk.partition is partition and not chunk.void
-            reached = chunk.position(chunk.given) if chunk and is_current else partition.taken
-            partition.processed = reached
-            if reached.is_after(partition.stored):
-                wanted.append((partition, reached))
+        self._note_given()
+        return self._commit([(each, each.given) for each in self.partitions.values()])
+
+    def commit_record(self, record: Record) -> Commits | None:
+        """Commits a record and those before it. Returns None if its reading has ended."""
+        self._note_given()
+        key, offset = (record.topic, record.partition), record.offset
+        partition = self.partitions.get(key)
+        former = self._former.get(key, ())
+        readings = [partition.reading, *former] if partition else former
+        fitting = [each for each in readings if each.first_offset <= offset < each.end_offset]
+        if not fitting and len(former) < _FORMER_READINGS:
+            raise ValueError("this consumer has not yielded {}-{}@{}".format(*record[:3]))
+        own = [each for each in fitting if each.topic is record.topic] or fitting  # or it is a copy
+        if partition is None or partition.released or partition.reading not in own:
+            return None
+        position = Position(offset + 1, record.leader_epoch)
+        if offset + 1 == partition.reading.end_offset and partition.given.is_after(position):
+            position = partition.given  # which also passes the gap after it
+        return self._commit([(partition, position)])
+
+    def _commit(self, positions: Commits) -> Commits:
+        for partition, position in positions:
+            if position.is_after(partition.processed):
+                partition.processed = position
+        wanted = [(each, to) for each, to in positions if to.is_after(each.stored)]
         if wanted:
             self._send(api.ConsumeRequest(commits=[each.at(reached) for each, reached in wanted]))
         return wanted
@@ -253,35 +405,33 @@ class Inbox:
         self._send(api.ConsumeRequest(paused=[partition.granted]))
 
     def resume(self, partition: Partition) -> None:
-        partition.paused = False
-        self._queue.extendleft(reversed(partition.held))
-        partition.held.clear()
-        self._send(api.ConsumeRequest(resumed=[partition.granted]))
+        if partition.paused:
+            partition.paused, partition.throttled = False, True  # until its buffer runs low
+            self._balance([partition])
 
     def seek(self, partition: Partition, offset: int) -> None:
-        if self.current and self._interrupt(partition):
-            self.current.void = True
-        self._queue = deque(chunk for chunk in self._queue if chunk.partition is not partition)
-        partition.held.clear()
-        partition.received = partition.taken = partition.processed = Position(offset, None)
+        self._note_given()
+        self._interrupt(partition)
+        self.backlog.drop(partition)
+        self._end_reading(partition)
+        partition.reading = Reading(partition.granted.topic, offset, offset)
+        partition.received = partition.consumed = Position(offset, None)
+        partition.taken = partition.given = partition.processed = partition.received
+        partition.failed_attempts = partition.retrying = partition.gap_end_offset = 0
+        partition.resting_until = 0
         if self._send is not _discard:
             partition.seeks += 1
             self._send(api.ConsumeRequest(seek=[partition.at(partition.taken)]))
-
-    def leave(self) -> None:
-        self.finish()
-        self.leaving = True
-        self._send(api.ConsumeRequest(leave=True))
+        self._balance([partition])
 
     # Transactions
 
     def use_transactions(self) -> None:
-        if self._auto_commit or self.transactional:
+        if self.auto_commit or self.transactional:
             raise ValueError("expected a consumer with auto_commit=False that has no producer yet")
         self.transactional = True
 
-    def _extend_span(self) -> None:
-        chunk = self.current
+    def _extend_span(self, chunk: Chunk | None) -> None:
         if self.transactional and chunk and chunk.given > chunk.spanned:
             first, end = chunk.records[chunk.spanned].offset, chunk.position(chunk.given)
             self._spans.setdefault(chunk.partition, Span(chunk.partition, first, end)).end = end
@@ -289,7 +439,7 @@ class Inbox:
 
     def spans(self) -> list[Span]:
         """Returns the records that the application has got since the last transaction."""
-        self._extend_span()
+        self._extend_span(self.current)
         return list(self._spans.values())
 
     def transacted(self, spans: Iterable[Span]) -> None:
@@ -303,22 +453,20 @@ class Inbox:
             if span.end.is_after(partition.stored):
                 partition.stored = span.end
             self._send(api.ConsumeRequest(commits=[partition.at(span.end)]))
-            if partition.revoked and not self._interrupt(partition):
-                self._release(partition)
+            self._release_if_free(partition)
 
     def rewind(self) -> None:
         """Releases the transaction's partitions. They return at the group's positions.
 
         The others keep their records, so an input that always fails cannot starve them.
         """
-        self._extend_span()
+        self._extend_span(self.current)
         spans, self._spans = self._spans, {}
         for partition in spans:
             if self._interrupt(partition):
                 self.current = None
-            partition.revoked = True
-            if self.holds(partition) and not partition.released and not self.leaving:
-                self._release(partition)
+            if self.holds(partition):
+                self._revoke(partition)
 
 
 def _discard(request: api.ConsumeRequest) -> None:

@@ -1,15 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
 """Consumers and readers of one client."""
 
-from collections.abc import Sequence
-from typing import TypedDict
+import math
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from typing import Any, TypeAlias, TypedDict, get_args
 
+from taffrail import _checks
+from taffrail._calls import as_steps, check_function
 from taffrail._connection import Connection
-from taffrail._inbox import Inbox
+from taffrail._consumer_stats import ConsumerStats
+from taffrail._feed import Feed
+from taffrail._inbox import Event
+from taffrail._outage import LOG
+from taffrail._partition import Partition, TopicPartition
+from taffrail._policy import OnFailure, Policy
+from taffrail._producer import Producer
+from taffrail._retries import Retries
 from taffrail._settings import Start, Topics, start_position
 from taffrail._subscription import Subscription
 from taffrail._waiting import Steps
 from taffrail.v1 import group_service_pb2 as groups
+
+Starts: TypeAlias = Mapping[TopicPartition, int] | None
 
 
 class MemberOptions(TypedDict, total=False):
@@ -20,76 +32,159 @@ class MemberOptions(TypedDict, total=False):
     member_id: str
     rejoin_timeout: float
     release_timeout: float
+    on_assigned: Callable[[list[TopicPartition]], Starts | Awaitable[Starts]]
+    on_revoked: Callable[[list[TopicPartition]], object]
+    on_lost: Callable[[list[TopicPartition]], object]
 
 
 class Members:
-    """Source of a client's subscriptions. Thread-safe."""
+    """Source of a client's feeds. Thread-safe."""
 
     def __init__(self, connection: Connection, request_timeout: float, client_id: str) -> None:
         self._connection = connection
         self._request_timeout = request_timeout
         self._client_id = client_id
-        self._subscriptions: set[Subscription] = set()
+        self._feeds: set[Feed] = set()  # that have a stream
 
-    def close(self, timeout: float | None = None) -> Steps[None]:
-        for subscription in list(self._subscriptions):
-            subscription.stop()
-        for subscription in list(self._subscriptions):
-            yield from subscription.close()
+    def stop(self) -> None:
+        for feed in list(self._feeds):
+            feed.subscription.stop()
+            feed.note_closing()
 
-    def member(self, topics: Topics, group: str, options: MemberOptions) -> Subscription:
+    def close(self, deadline: float = math.inf) -> Steps[None]:
+        """Closes all. Their handlers have until the deadline, or else their release timeout."""
+        self.stop()
+        for feed in list(self._feeds):
+            try:
+                yield from as_steps(feed.close(deadline), feed.is_async)
+            except Exception:  # the other consumers and the producer must still be closed
+                LOG.exception("the last callback of %s failed", feed.subscription.name)
+
+    def member(self, topics: Topics, group: str, options: MemberOptions) -> Feed:
         if unknown := options.keys() - MemberOptions.__optional_keys__:
             raise TypeError(f"consume() has no option {unknown.pop()!r}")
+        _checks.text("group", group)
         membership = groups.Membership(
             group_id=group,
-            topics=[topics] if isinstance(topics, str) else topics,
+            topics=_topic_names(topics),
             start=start_position(options.get("start", "earliest")),
             member_id=options.get("member_id"),
-            rejoin_timeout_ms=int(options.get("rejoin_timeout", 0) * 1000),
-            release_timeout_ms=int(options.get("release_timeout", 0) * 1000),
+            rejoin_timeout_ms=_milliseconds("rejoin_timeout", options.get("rejoin_timeout", 0)),
+            release_timeout_ms=_milliseconds("release_timeout", options.get("release_timeout", 0)),
             client_id=self._client_id,
         )
-        terms = groups.ConsumeOpen(membership=membership)
-        return self._subscribe(terms, options.get("auto_commit", True))
+        if membership.start.HasField("position"):
+            raise ValueError("a group cannot start at an offset. Return offsets from on_assigned")
+        given: Mapping[str, Any] = options
+        callbacks = {name: given[name] for name in get_args(Event) if given.get(name) is not None}
+        auto_commit = options.get("auto_commit", True)
+        _checks.flag("auto_commit", auto_commit)
+        return self._feed(groups.ConsumeOpen(membership=membership), auto_commit, callbacks)
 
-    def reader(
-        self, topic: str, start: Start, until_end: bool, partitions: Sequence[int]
-    ) -> Subscription:
+    def reader(self, topic: str, start: Start, until_end: bool, partitions: Sequence[int]) -> Feed:
+        _checks.text("topic", topic)
+        _checks.flag("until_end", until_end)
         reader = groups.TopicReader(
-            topic=topic, start=start_position(start), until_end=until_end, partitions=partitions
+            topic=topic,
+            start=start_position(start),
+            until_end=bool(until_end),
+            partitions=partitions,
         )
-        terms = groups.ConsumeOpen(reader=reader)
-        return self._subscribe(terms, False)
+        for partition in reader.partitions:
+            _checks.integer("a partition", partition)
+        return self._feed(groups.ConsumeOpen(reader=reader), False, {})
 
-    def _subscribe(self, terms: groups.ConsumeOpen, auto_commit: bool) -> Subscription:
+    def _feed(
+        self,
+        terms: groups.ConsumeOpen,
+        auto_commit: bool,
+        callbacks: Mapping[Event, Callable[[Any], object]],
+    ) -> Feed:
         timeout = self._request_timeout
-        return Subscription(self._connection, terms, auto_commit, timeout, self._subscriptions)
+        subscription = Subscription(self._connection, terms, auto_commit, timeout, set(callbacks))
+        return Feed(subscription, callbacks, self._feeds)
+
+
+def _topic_names(topics: Topics) -> list[str]:
+    is_one = isinstance(topics, str | bytes) or not isinstance(topics, Iterable)
+    names: list[Any] = [topics] if is_one else list(topics)
+    if not names:
+        raise ValueError("consume() needs at least one topic")
+    for name in names:
+        _checks.text("topic", name)
+    return names
+
+
+def _milliseconds(name: str, seconds: float) -> int:
+    _checks.seconds(name, seconds)
+    if seconds * 1000 >= 1 << 31:
+        raise ValueError(f"{name} is too long: {seconds} s")
+    return math.ceil(seconds * 1000)
 
 
 class Controls:
     """Methods of a consumer that never wait. Any thread may call them."""
 
-    _subscription: Subscription
+    def __init__(self, feed: Feed, producer: Producer) -> None:
+        for name, callback in feed.callbacks.items():
+            check_function(name, callback, feed.is_async)
+        self._feed, self._subscription, self._producer = feed, feed.subscription, producer
 
     def assignment(self) -> list[tuple[str, int]]:
         """Returns the topics and numbers of the partitions that this member reads."""
         return self._subscription.assignment()
 
+    def stats(self) -> ConsumerStats:
+        """Returns health, counters and lag. After the first call, the lag is renewed every 5 s."""
+        return self._feed.monitor.stats()
+
     def pause(self, topic: str, partition: int) -> bool:
         """Holds back a partition's records. Returns False if this member does not have it."""
-        return self._subscription.change(topic, partition, Inbox.pause)
+        return self._change("pause", topic, partition, self._subscription.inbox.pause)
 
     def resume(self, topic: str, partition: int) -> bool:
         """Ends a pause. It also ends when the partition moves or the group is reset."""
-        return self._subscription.change(topic, partition, Inbox.resume)
+        return self._change("resume", topic, partition, self._subscription.inbox.resume)
 
     def seek(self, topic: str, partition: int, offset: int) -> bool:
         """Continues a partition at an offset. The group's committed position never moves back."""
         self._subscription.refuse_with_transactions("seek")
-        if not 0 <= offset < 1 << 63:
-            raise ValueError(f"the offset must not be negative, but is {offset}")
-        return self._subscription.change(topic, partition, lambda to, each: to.seek(each, offset))
+        _checks.integer("offset", offset)
+        inbox = self._subscription.inbox
+        return self._change("seek", topic, partition, lambda each: inbox.seek(each, offset))
+
+    def _change(self, name: str, topic: str, number: int, how: Callable[[Partition], None]) -> bool:
+        _checks.text("topic", topic)
+        _checks.integer("partition", number)
+        return self._subscription.change(name, (topic, number), how)
 
     def stop(self) -> None:
-        """Ends the loop after the current record. Safe in a signal handler."""
+        """Ends the loop after the current records. Safe in a signal handler."""
         self._subscription.stop()
+
+    def _retries(
+        self,
+        method: str,
+        handler: object,
+        on_failure: OnFailure | None,
+        attempts: int | None,
+        backoff: float,
+        dead_letter: str | None,
+    ) -> Retries:
+        """Checks the arguments that all calls with a handler have."""
+        is_run = method == "run"
+        self._subscription.refuse_with_transactions(method)
+        check_function("the handler", handler, self._feed.is_async)
+        if not is_run and not self._subscription.inbox.auto_commit:
+            raise ValueError(f"{method}() commits by itself, so it needs auto_commit=True")
+        policy = Policy.of(
+            on_failure, attempts, backoff, dead_letter, "skip" if is_run else "retry"
+        )
+        if on_failure is None and policy.on_failure == "skip":
+            LOG.warning(
+                "in group %s, a record that fails %d times will be skipped. Choose with "
+                "run(on_failure=): 'retry', 'stop', 'dead_letter' or 'skip'",
+                self._subscription.group,
+                policy.attempts,
+            )
+        return Retries(self._feed, self._producer, policy, is_patient=not is_run)

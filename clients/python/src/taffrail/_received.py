@@ -27,14 +27,20 @@ class Received(Sequence[Record]):
     for a third of a consumer's time.
     """
 
-    def __init__(self, fields: list[list[Any]]) -> None:
-        self._fields = fields
+    __slots__ = ("_fields", "_partition", "_rows", "_topic", "size")
+
+    def __init__(self, topic: str, partition: int, fields: Columns, rows: range, size: int) -> None:
+        self._topic, self._partition, self._fields, self._rows = topic, partition, fields, rows
+        self.size = size  # approximate bytes of all rows, which a slice shares
 
     def __len__(self) -> int:
-        return len(self._fields[0])
+        return len(self._rows)
 
     def __iter__(self) -> Iterator[Record]:
-        rows = zip(*self._fields, strict=True)
+        fields = self._fields
+        if len(self._rows) < len(fields[0]):
+            fields = [field[self._rows.start : self._rows.stop] for field in fields]
+        rows = zip(repeat(self._topic), repeat(self._partition), *fields, strict=False)
         return map(tuple.__new__, repeat(Record), rows)  # no Python code for each record
 
     @overload
@@ -42,20 +48,23 @@ class Received(Sequence[Record]):
     @overload
     def __getitem__(self, index: slice) -> "Received": ...
     def __getitem__(self, index: int | slice) -> "Record | Received":
-        picked: list[Any] = [field[index] for field in self._fields]
-        return Received(picked) if isinstance(index, slice) else Record._make(picked)
+        picked = self._rows[index]
+        if isinstance(picked, range):
+            return Received(self._topic, self._partition, self._fields, picked, self.size)
+        return Record(self._topic, self._partition, *[field[picked] for field in self._fields])
 
 
 def decode(topic: str, partition: int, batches: Iterable[wire.RecordBatch]) -> Received:
-    fields: list[list[Any]] = [[] for _ in Record._fields]
+    fields: list[list[Any]] = [[] for _ in Record._fields[2:]]
+    size = 0
     for batch in batches:
         plain = batch.records
         if batch.compression > wire.COMPRESSION_NONE:
             plain = bytes(_DECOMPRESSORS[batch.compression](plain))
         own = columns(batch, plain)
         count = len(own[0])
-        place: Columns = [topic] * count, [partition] * count
+        size += len(plain)
         leader: Columns = [batch.append_time_ms] * count, [batch.leader_epoch] * count
-        for field, more in zip(fields, (*place, *own, *leader), strict=True):
+        for field, more in zip(fields, (*own, *leader), strict=True):
             field.extend(more)
-    return Received(fields)
+    return Received(topic, partition, fields, range(len(fields[0])), size)

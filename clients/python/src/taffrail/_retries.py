@@ -1,60 +1,127 @@
 # SPDX-License-Identifier: Apache-2.0
 """Treatment of a record whose handler has failed."""
 
-from dataclasses import dataclass
+import math
+import time
+from collections.abc import Sequence
 
-from taffrail._inbox import Chunk
+from taffrail import _errors
+from taffrail._errors import TaffrailError
+from taffrail._feed import Feed
+from taffrail._outage import LOG
+from taffrail._partition import Chunk
+from taffrail._policy import Policy, RetryLater, WrongDelay
 from taffrail._producer import Producer
 from taffrail._records import Record, prepare
-from taffrail._subscription import LOG, Subscription
-from taffrail._waiting import Steps
+from taffrail._waiting import Signal, Steps
 
-_MAX_BACKOFF_SECONDS = 30
 _MAX_ERROR_BYTES = 1_000
+_LOG_SECONDS = 10
 
 
-@dataclass(frozen=True)
 class Retries:
-    subscription: Subscription
-    producer: Producer
-    attempts: int
-    backoff: float
-    dead_letter: str | None
+    """Effects of a Policy: the log, the counters and dead letters. Thread-safe."""
+
+    def __init__(self, feed: Feed, producer: Producer, policy: Policy, is_patient: bool) -> None:
+        """With `is_patient`, a dead letter outlives its delivery timeout."""
+        self._subscription, self._monitor = feed.subscription, feed.monitor
+        self._producer = producer
+        self._policy = policy
+        self._is_patient = is_patient
+        self._logged = -math.inf
+        if policy.dead_letter in self._subscription.terms.membership.topics:
+            raise ValueError(f"the dead letters in {policy.dead_letter} would be consumed again")
 
     def check(self) -> Steps[None]:
         """Fails before the first record if the last attempt could not be handled."""
-        self.subscription.refuse_with_transactions("run")
-        if self.attempts < 1 or self.backoff < 0:
-            raise ValueError("attempts must be at least 1, and backoff must not be negative")
-        if self.dead_letter in self.subscription.terms.membership.topics:
-            raise ValueError(f"the dead letters in {self.dead_letter} would be consumed again")
-        if self.dead_letter is not None:
-            yield from self.producer.require_topic(self.dead_letter)
+        if self._policy.dead_letter is not None:
+            yield from self._producer.require_topic(self._policy.dead_letter)
 
-    def after_failure(self, chunk: Chunk, attempt: int, error: Exception) -> Steps[bool]:
-        """Returns whether to try again. If not, the record is done or belongs to the next owner."""
-        if attempt < self.attempts:
-            delay = min(self.backoff * 2 ** min(attempt - 1, 30), _MAX_BACKOFF_SECONDS)
-            return (yield from self.subscription.rest(chunk, max(delay, self.backoff)))
-        record = chunk.records[chunk.done]
-        if self.dead_letter is not None:
-            letter = prepare(record.value, record.key, self._headers(record, error), None)
-            batch, index = yield from self.producer.send(self.dead_letter, letter, None)
-            yield from self.producer.result(batch, index, None)
-        outcome = f"is now in {self.dead_letter}" if self.dead_letter else "is skipped"
-        LOG.error("%s-%d@%d failed %d times, and %s: %r", *record[:3], attempt, outcome, error)
-        chunk.done += 1
-        return False
+    def after_failure(
+        self, records: Sequence[Record], failed: int, error: Exception
+    ) -> tuple[int, float | None]:
+        """Returns the policy's decision. Raises the error if that ends the consumer."""
+        failed, delay = self._policy.decide(failed, error)
+        if not isinstance(error, RetryLater):
+            self._report(records, failed, error)
+        if isinstance(error, WrongDelay) or (delay is None and self._policy.on_failure == "stop"):
+            raise error
+        return failed, delay
+
+    def _report(self, records: Sequence[Record], attempt: int, error: Exception) -> None:
+        place = "{}-{}@{}".format(*records[0][:3])
+        if len(records) > 1:
+            place = f"{len(records)} records, beginning with {place}"
+        self._subscription.last_error = f"{place}: {_describe(error)}"
+        with self._subscription.lock:
+            self._monitor.failed_attempts += 1
+            if time.monotonic() - self._logged < _LOG_SECONDS:
+                return
+            self._logged = time.monotonic()
+        LOG.warning(
+            "the handler of group %s failed at %s, in attempt %d (failed attempts in all: %d)",
+            self._subscription.group,
+            place,
+            attempt,
+            self._monitor.failed_attempts,
+            exc_info=error,
+        )
+
+    def give_up(self, chunk: Chunk, record: Record, error: Exception) -> Steps[bool]:
+        """Skips a record or stores its dead letter. Returns False if the next owner has to."""
+        topic = self._policy.dead_letter
+        if chunk.is_void() or self._subscription.over.is_set():
+            return False
+        if topic and not (yield from self._store(topic, chunk, record, error)):
+            return False
+        LOG.error(
+            "%s-%d@%d failed %d times, and %s: %s",
+            *record[:3],
+            self._policy.attempts,
+            f"is now in {topic}" if topic else "is skipped",
+            _describe(error),
+        )
+        return True
+
+    def count_given_up(self) -> None:
+        """Called under the lock, together with the count of finished records."""
+        if self._policy.dead_letter:
+            self._monitor.dead_letters += 1
+        else:
+            self._monitor.skipped += 1
+
+    def _store(self, topic: str, chunk: Chunk, record: Record, error: Exception) -> Steps[bool]:
+        def is_unwanted() -> bool:
+            return self._subscription.stopping or not chunk.is_wanted()
+
+        def is_cancelled() -> bool:  # not while a broker answers, or the letter is stored twice
+            return is_unwanted() and not self._subscription.is_live()
+
+        letter = prepare(record.value, record.key, self._headers(record, error), None)
+        while True:
+            try:
+                return (yield from self._producer.store(topic, letter, is_cancelled)) is not None
+            except TaffrailError as failure:
+                if not self._is_patient or not _errors.is_passing(failure):
+                    raise
+            if is_unwanted():
+                return False
+            yield Signal().wait(1)
 
     def _headers(self, record: Record, error: Exception) -> list[tuple[str, bytes | str]]:
-        text = f"{type(error).__name__}: {error}".encode(errors="replace")[:_MAX_ERROR_BYTES]
         origin = {
             "taffrail-origin-topic": record.topic,
             "taffrail-origin-partition": str(record.partition),
             "taffrail-origin-offset": str(record.offset),
             "taffrail-origin-timestamp": str(record.timestamp_ms),
-            "taffrail-origin-group": self.subscription.terms.membership.group_id,
-            "taffrail-attempts": str(self.attempts),
-            "taffrail-error": text.decode(errors="ignore"),
+            "taffrail-origin-group": self._subscription.group,
+            "taffrail-attempts": str(self._policy.attempts),
+            "taffrail-error": _describe(error),
         }
         return [*(each for each in record.headers if each[0] not in origin), *origin.items()]
+
+
+def _describe(error: Exception) -> str:
+    """Avoids `repr`, because that of a UnicodeDecodeError contains the record's value."""
+    text = f"{type(error).__name__}: {error}".encode(errors="replace")
+    return text[:_MAX_ERROR_BYTES].decode(errors="ignore")

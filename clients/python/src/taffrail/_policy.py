@@ -1,0 +1,80 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Decision about a record whose handler has failed. Pure."""
+
+from dataclasses import dataclass
+from typing import Literal, TypeAlias, get_args
+
+from taffrail import _checks
+
+OnFailure: TypeAlias = Literal["retry", "stop", "dead_letter", "skip"]
+
+_ATTEMPTS = 3
+_MAX_BACKOFF_SECONDS = 30
+
+
+class RetryLater(Exception):
+    """Raised by a handler to get its records again, without spending an attempt.
+
+    Attributes:
+        seconds: Time until then. None stands for the `backoff`, or 1 s in `on_assigned`.
+    """
+
+    def __init__(self, seconds: float | None = None) -> None:
+        if seconds is not None:
+            try:
+                _checks.seconds("seconds", seconds)
+            except (TypeError, ValueError) as error:
+                raise WrongDelay(f"RetryLater: {error}") from None
+        super().__init__(seconds)
+        self.seconds = seconds
+
+
+class WrongDelay(TypeError, ValueError):
+    """Wrong use of RetryLater. As a failed attempt, it could make the consumer skip records."""
+
+
+@dataclass(frozen=True)
+class Policy:
+    on_failure: OnFailure
+    attempts: int
+    backoff: float
+    dead_letter: str | None
+
+    @classmethod
+    def of(
+        cls,
+        on_failure: OnFailure | None,
+        attempts: int | None,
+        backoff: float,
+        dead_letter: str | None,
+        default: OnFailure = "retry",
+    ) -> "Policy":
+        """Checks the options of a handler, and fills in the missing ones."""
+        if dead_letter is not None:
+            _checks.text("dead_letter", dead_letter)
+        if on_failure is None:
+            on_failure = "dead_letter" if dead_letter else default
+        if on_failure not in get_args(OnFailure):
+            raise ValueError(f"on_failure must be one of {get_args(OnFailure)}, not {on_failure!r}")
+        if on_failure == "dead_letter" and not dead_letter:
+            raise ValueError("on_failure='dead_letter' needs the name of a topic in dead_letter=")
+        if on_failure != "dead_letter" and dead_letter:
+            raise ValueError(f"on_failure={on_failure!r} stores nothing in {dead_letter}")
+        if attempts is not None:
+            _checks.integer("attempts", attempts, lowest=1)
+            if on_failure == "retry":
+                raise ValueError(
+                    "on_failure='retry' keeps trying. Leave out attempts, or choose what "
+                    "follows the last one: 'stop', 'dead_letter' or 'skip'"
+                )
+        _checks.seconds("backoff", backoff)
+        return cls(on_failure, attempts or _ATTEMPTS, backoff, dead_letter)
+
+    def decide(self, failed: int, error: Exception) -> tuple[int, float | None]:
+        """Returns the new count of failed attempts, and the seconds until the next one, if any."""
+        if isinstance(error, RetryLater):
+            return failed, self.backoff if error.seconds is None else error.seconds
+        if failed + 1 >= self.attempts and self.on_failure != "retry":
+            return failed + 1, None
+        doubled = min(self.backoff * 2 ** min(failed, 30), _MAX_BACKOFF_SECONDS)
+        return failed + 1, max(doubled, self.backoff)

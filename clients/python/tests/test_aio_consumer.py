@@ -1,0 +1,106 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests how consumers live with the event loop and with cancellation."""
+
+import asyncio
+import time
+import unittest
+
+from consumer_case import NODE, ConsumerCase
+
+import taffrail.aio
+from taffrail._calls import SLICE_SECONDS
+
+
+class AioConsumerTest(ConsumerCase, unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        self.client = await self.enterAsyncContext(taffrail.aio.connect(NODE))
+
+    def consume(self, **options):
+        return self.client.consume(self.topic, self.topic, **options)
+
+    async def leaves_at(self, offset):
+        await asyncio.to_thread(self.assert_leaves_at, offset)
+
+    async def test_waits_that_time_out_lose_no_record(self):
+        consumer = self.consume()
+        with self.assertRaises(TimeoutError):
+            await asyncio.wait_for(consumer.poll(4, 600), 0.2)
+        records = aiter(consumer)
+        self.assertEqual([0, 1, 2], [(await anext(records)).offset for _ in range(3)])
+        with self.assertRaises(TimeoutError):
+            await asyncio.wait_for(anext(records), 0.01)
+        with self.assertRaises(TimeoutError):
+            async with asyncio.timeout(0.01):
+                async for _ in consumer:
+                    self.fail()
+        await self.client.send(self.topic, "d")
+        self.assertEqual(3, (await anext(records)).offset)
+        await records.aclose()
+        await self.leaves_at(3)
+
+    async def test_break_leaves_the_group(self):
+        consumer = self.consume()
+        async for record in consumer:
+            if record.offset == 1:
+                break
+        with self.assertRaisesRegex(taffrail.TaffrailError, "the consumer is closed"):
+            await anext(aiter(consumer))
+        await self.leaves_at(1)
+
+    async def test_a_member_leaves_with_its_cancelled_task(self):
+        async def loop():
+            async for record in self.consume():
+                if record.offset == 2:
+                    task.cancel()
+
+        await asyncio.wait([task := asyncio.create_task(loop())])
+        await self.leaves_at(3)
+
+    async def test_a_cancellation_reaches_concurrent_handlers(self):
+        async def handle(record):
+            if record.offset == 2:
+                task.cancel()
+            if record.offset == 1:
+                await asyncio.Future()
+
+        task = asyncio.create_task(self.consume().process(handle, concurrency=3))
+        await asyncio.wait([task])
+        self.assertTrue(task.cancelled())
+        await self.leaves_at(1)
+
+    async def test_a_handler_may_close_the_client_through_another_task(self):
+        async def handle(record):
+            if record.offset == 1:
+                await asyncio.gather(self.client.close())
+
+        revoked = asyncio.Queue()
+        await self.consume(release_timeout=600, on_revoked=revoked.put).process(handle)
+        self.assertEqual([(self.topic, 0)], revoked.get_nowait())
+        await self.leaves_at(1)
+
+    async def test_other_tasks_run_between_plain_handlers_in_every_form(self):
+        def handle(record):
+            events.append(record.offset)
+            asyncio.get_running_loop().call_soon(events.append, "other")
+            time.sleep(2 * SLICE_SECONDS)
+            if record.offset == 2:
+                consumer.stop()
+
+        async def loop():
+            async for record in consumer:
+                handle(record)
+
+        async def poll():
+            while records := await consumer.poll(1, 60):
+                handle(*records)
+
+        forms = (
+            loop,
+            poll,
+            lambda: consumer.run(handle, on_failure="stop"),
+            lambda: consumer.process_batches(lambda each: handle(*each), max_records=1),
+        )
+        for number, form in enumerate(forms):
+            events, consumer = [], self.client.consume(self.topic, f"{self.topic}-{number}")
+            await form()
+            self.assertEqual([0, "other", 1, "other", 2], events[:5], number)
