@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 import itertools
+import random
 import unittest
 
-from taffrail import _columns
+from taffrail import _columns, _received
 from taffrail.v1 import records_pb2 as wire
 
 
@@ -19,3 +20,19 @@ class ColumnsTest(unittest.TestCase):
                 list(zip(*_columns._one_by_one(batch, plain), strict=True)),
                 list(zip(*_columns.columns(batch, plain), strict=True)),
             )
+
+    def test_every_slice_of_a_response_has_its_records(self):
+        dice, batches, expected = random.Random(1), [], []
+        for count in [0, *dice.choices(range(5), k=15), 0]:
+            sizes = dice.choices((0, 125, 126, 127, 128, 20_000), k=count)
+            rows = [(bytes(size), dice.choice((0, 0, 1))) for size in sizes]
+            records = [wire.Record(value=value, timestamp_delta_ms=time) for value, time in rows]
+            plain = wire.Records(records=records).SerializeToString()
+            batches.append(wire.RecordBatch(record_count=count, records=plain))
+            expected += rows
+        for first, end in itertools.combinations_with_replacement(range(len(expected) + 1), 2):
+            part = _received.decode("t", 0, batches)[first:end]
+            self.assertEqual(
+                expected[first:end], [(each.value, each.timestamp_ms) for each in part]
+            )
+            self.assertEqual(list(part), [part[index] for index in range(len(part))])

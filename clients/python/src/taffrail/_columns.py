@@ -6,11 +6,13 @@ occurrences of a field that is not repeated. So with `records` declared as a sin
 fields are repeated, it collects all keys and all values by itself, several times as fast.
 """
 
+import contextlib
 from collections.abc import Sequence
 from itertools import repeat
 from typing import Any, TypeAlias
 
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
+from google.protobuf.message import DecodeError
 
 from taffrail.v1 import records_pb2 as wire
 
@@ -41,25 +43,41 @@ def columns(batch: wire.RecordBatch, plain: bytes) -> Columns:
     """Returns the fields of the uncompressed records of a batch."""
     count, found = batch.record_count, _Merged.FromString(plain).all
     untimed = count - len(found.times)  # a time that equals the batch's is left out
-    if (
-        found.headers
-        or found.offsets
-        or not {len(found.keys), len(found.values)} <= {0, count}
-        or (0 < untimed < count and not _begins_untimed(plain, untimed))
-    ):
+    if found.headers or found.offsets or not {len(found.keys), len(found.values)} <= {0, count}:
         return _one_by_one(batch, plain)  # it is unknown to which records the values belong
+    keys, values = found.keys[:], found.values[:]
+    if 0 < untimed < count and not _begins_untimed(plain, untimed, keys, values):
+        return _one_by_one(batch, plain)
     base_ms = batch.base_timestamp_ms
     return (
         range(batch.base_offset, batch.base_offset + count),
-        found.keys[:] or [None] * count,
-        found.values[:] or [None] * count,
+        keys or [None] * count,
+        values or [None] * count,
         [()] * count,
         [*repeat(base_ms, untimed), *map(base_ms.__add__, found.times[:])],
     )
 
 
-def _begins_untimed(plain: bytes, count: int) -> bool:
+def _begins_untimed(plain: bytes, count: int, keys: list[bytes], values: list[bytes]) -> bool:
+    """Returns whether the first `count` records have no time.
+
+    Most records have tags and lengths of the same size. That gives a guess at the end of these
+    records, which the parser confirms faster than it splits the batch.
+    """
+    if values:
+        sizes = [len(field[0]) for field in (keys, values) if field]
+        framing = _framed(sum(map(_framed, sizes))) - sum(sizes)
+        end = count * framing + sum(map(len, keys[:count] + values[:count]))
+        with contextlib.suppress(DecodeError):
+            first = _Merged.FromString(plain[:end]).all
+            if len(first.values) == count:
+                return not first.times
     return not _Fields.FromString(b"".join(_Raw.FromString(plain).each[:count])).times
+
+
+def _framed(size: int) -> int:
+    """Returns the size of a field with its tag and length."""
+    return 1 + ((size | 1).bit_length() + 6) // 7 + size
 
 
 def _one_by_one(batch: wire.RecordBatch, plain: bytes) -> Columns:

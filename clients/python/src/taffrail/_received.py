@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Records of the batches that a consumer receives."""
 
+from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from itertools import repeat
+from itertools import chain, repeat
 from typing import Any, overload
 
 import cramjam
@@ -20,28 +21,62 @@ _DECOMPRESSORS: dict[wire.Compression, Callable[[bytes], Any]] = {
 ACCEPTED = list(_DECOMPRESSORS)
 
 
-class Received(Sequence[Record]):
-    """Records of a response, as one list for each field.
+class _Batch:
+    """Stored batch, whose records have the numbers `first` to `end` in their response."""
 
-    A `Record` is made when it is needed. A buffer of them would keep the garbage collector busy
-    for a third of a consumer's time.
+    __slots__ = ("_columns", "_decompressed", "_stored", "end", "first", "size")
+
+    def __init__(self, stored: wire.RecordBatch, first: int) -> None:
+        self._stored = stored
+        self._columns: Columns | None = None
+        self._decompressed: bytes | None = None
+        if stored.compression > wire.COMPRESSION_NONE:
+            self._decompressed = bytes(_DECOMPRESSORS[stored.compression](stored.records))
+        self.first, self.end, self.size = first, first + stored.record_count, len(self._plain())
+
+    def _plain(self) -> bytes:
+        return self._stored.records if self._decompressed is None else self._decompressed
+
+    def rows(self, topic: str, partition: int, wanted: range) -> Iterator[tuple[Any, ...]]:
+        stored = self._stored
+        fields = self._columns or columns(stored, self._plain())
+        if wanted.start > self.first or wanted.stop <= self.end:
+            self._columns = fields  # for its other records, or the position after the last one
+            part = slice(max(0, wanted.start - self.first), wanted.stop - self.first)
+            fields = [field[part] for field in fields]
+        leader = repeat(stored.append_time_ms), repeat(stored.leader_epoch)
+        return zip(repeat(topic), repeat(partition), *fields, *leader, strict=False)
+
+
+class Received(Sequence[Record]):
+    """Records of a response. A slice shares its batches.
+
+    A batch is parsed when its records are needed, so that they reuse the memory of the last one. A
+    buffer of records would keep the garbage collector busy for a third of a consumer's time.
     """
 
-    __slots__ = ("_fields", "_partition", "_rows", "_topic", "size")
+    __slots__ = ("_batches", "_partition", "_rows", "_topic")
 
-    def __init__(self, topic: str, partition: int, fields: Columns, rows: range, size: int) -> None:
-        self._topic, self._partition, self._fields, self._rows = topic, partition, fields, rows
-        self.size = size  # approximate bytes of all rows, which a slice shares
+    def __init__(self, topic: str, partition: int, batches: list[_Batch], rows: range) -> None:
+        self._topic, self._partition, self._batches, self._rows = topic, partition, batches, rows
+
+    @property
+    def size(self) -> int:
+        """Bytes of all batches after decompression."""
+        return sum(batch.size for batch in self._batches)
 
     def __len__(self) -> int:
         return len(self._rows)
 
+    def _find(self, row: int) -> int:
+        return bisect_right(self._batches, row, key=lambda batch: batch.end)
+
     def __iter__(self) -> Iterator[Record]:
-        fields = self._fields
-        if len(self._rows) < len(fields[0]):
-            fields = [field[self._rows.start : self._rows.stop] for field in fields]
-        rows = zip(repeat(self._topic), repeat(self._partition), *fields, strict=False)
-        return map(tuple.__new__, repeat(Record), rows)  # no Python code for each record
+        wanted = self._rows
+        batches = self._batches[self._find(wanted.start) : self._find(wanted.stop - 1) + 1]
+        parts = (batch.rows(self._topic, self._partition, wanted) for batch in batches)
+        # No Python code runs for each record.
+        return map(tuple.__new__, repeat(Record), chain.from_iterable(parts))
 
     @overload
     def __getitem__(self, index: int) -> Record: ...
@@ -50,21 +85,15 @@ class Received(Sequence[Record]):
     def __getitem__(self, index: int | slice) -> "Record | Received":
         picked = self._rows[index]
         if isinstance(picked, range):
-            return Received(self._topic, self._partition, self._fields, picked, self.size)
-        return Record(self._topic, self._partition, *[field[picked] for field in self._fields])
+            return Received(self._topic, self._partition, self._batches, picked)
+        batch = self._batches[self._find(picked)]
+        return Record._make(*batch.rows(self._topic, self._partition, range(picked, picked + 1)))
 
 
-def decode(topic: str, partition: int, batches: Iterable[wire.RecordBatch]) -> Received:
-    fields: list[list[Any]] = [[] for _ in Record._fields[2:]]
-    size = 0
-    for batch in batches:
-        plain = batch.records
-        if batch.compression > wire.COMPRESSION_NONE:
-            plain = bytes(_DECOMPRESSORS[batch.compression](plain))
-        own = columns(batch, plain)
-        count = len(own[0])
-        size += len(plain)
-        leader: Columns = [batch.append_time_ms] * count, [batch.leader_epoch] * count
-        for field, more in zip(fields, (*own, *leader), strict=True):
-            field.extend(more)
-    return Received(topic, partition, fields, range(len(fields[0])), size)
+def decode(topic: str, partition: int, stored: Iterable[wire.RecordBatch]) -> Received:
+    batches: list[_Batch] = []
+    count = 0
+    for each in stored:
+        batches.append(_Batch(each, count))
+        count = batches[-1].end
+    return Received(topic, partition, batches, range(count))
