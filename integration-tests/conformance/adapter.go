@@ -9,11 +9,18 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"os"
 	"runtime"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	"go.opentelemetry.io/otel"
+	"go.opentelemetry.io/otel/propagation"
+	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
 	"taffrail.io/api/taffrail"
 )
@@ -33,48 +40,103 @@ type millis int64
 
 func (m millis) duration() time.Duration { return time.Duration(m) * time.Millisecond }
 
+type lists struct {
+	MaxRecords int
+	MaxWaitMs  millis
+}
+
+func (l *lists) options() taffrail.BatchOptions {
+	return taffrail.BatchOptions{MaxRecords: l.MaxRecords, MaxWait: l.MaxWaitMs.duration()}
+}
+
+// logBook keeps the lines of the log, and copies them to stderr.
+type logBook struct {
+	mu    sync.Mutex
+	lines []string
+}
+
+func (b *logBook) Write(line []byte) (int, error) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.lines = append(b.lines, string(line))
+	return os.Stderr.Write(line)
+}
+
+func (b *logBook) take() (lines []string) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	lines, b.lines = b.lines, []string{}
+	return lines
+}
+
 type command struct {
-	ID                                  int
-	Op, Client, Topic, Group, Member    string
-	Bootstrap, Writer, Name, Output     string
-	Records                             []newRecord
-	Wait                                *bool
-	Manual, HoldAll, Abort, Fence       bool
-	Partition                           int32
-	Start, Offset, ExpectedOffset       int64
-	PauseMs, HandlerMs, RejoinTimeoutMs millis
-	Options                             struct {
+	ID                                         int
+	Op, Client, Topic, Group, Member           string
+	Bootstrap, Writer, Name, Output            string
+	Records                                    []newRecord
+	Wait                                       *bool
+	Manual, HoldAll, Abort, Fence              bool
+	Partition                                  int32
+	Start, Offset, ExpectedOffset              int64
+	PauseMs, HandlerMs, RejoinTimeoutMs        millis
+	TimeoutMs                                  millis
+	Given, Callbacks, Overlapping, CommitAtEnd bool
+	Traceparent                                string
+	Concurrency                                *int
+	Batch, Poll                                *lists
+	StartAt                                    map[int32]int64
+	Options                                    struct {
 		taffrail.Credentials
 		Compression                         string
 		BatchBytes, BufferBytes             int
 		DeliveryTimeoutMs, ConnectTimeoutMs millis
-		RequestTimeoutMs                    millis
+		RequestTimeoutMs, LingerMs          millis
+		WaitForBroker                       *bool
+		Traced                              bool
+		ClientID, TokenFrom                 string
+		TLSCAPem, TLSCertPem, TLSKeyPem     string
 	}
 	Retry *struct {
-		Attempts   int
-		BackoffMs  millis
-		DeadLetter string
+		Attempts              int
+		BackoffMs             millis
+		DeadLetter, OnFailure string
 	}
 }
 
 type member struct {
 	*taffrail.Consumer
-	life     context.Context
-	stop     context.CancelFunc
-	released chan struct{}
+	life      context.Context
+	stop      context.CancelFunc
+	released  chan struct{}
+	terms     command
+	hasFailed atomic.Bool
+	given     sync.Map // records by their place
+	finished  sync.Map // last record of each partition
+}
+
+type place struct {
+	partition int32
+	offset    int64
 }
 
 var (
 	background                = context.Background()
 	clients, members, writers sync.Map
+	logged                    = &logBook{lines: []string{}}
+	setUpTracer               = sync.OnceFunc(func() { otel.SetTracerProvider(sdktrace.NewTracerProvider()) })
 	printing                  sync.Mutex
 )
 
 func main() {
+	slog.SetDefault(slog.New(slog.NewTextHandler(logged, nil)))
 	for commands := json.NewDecoder(os.Stdin); commands.More(); {
 		var c command
 		if err := commands.Decode(&c); err != nil {
 			panic(err)
+		}
+		if c.Op == "exit" {
+			closeAll()
+			return
 		}
 		found, _ := clients.Load(c.Client)
 		client, _ := found.(*taffrail.Client)
@@ -89,6 +151,14 @@ func main() {
 			reply["id"] = c.ID
 			emit(reply)
 		}()
+	}
+}
+
+func closeAll() {
+	ended, end := context.WithCancel(background)
+	end()
+	for _, client := range clients.Range {
+		_ = client.(*taffrail.Client).Close(ended)
 	}
 }
 
@@ -108,11 +178,19 @@ func failure(err error) object {
 }
 
 func carryOut(client *taffrail.Client, c command) (object, error) {
+	limited, cancel := context.WithTimeout(background, cmp.Or(c.TimeoutMs.duration(), time.Hour))
+	defer cancel()
 	switch c.Op {
 	case "connect":
 		return object{}, connect(c)
 	case "close":
-		return object{}, client.Close(background)
+		return object{}, client.Close(limited)
+	case "flush":
+		return object{}, client.Flush(limited)
+	case "log":
+		return object{"lines": logged.take()}, nil
+	case "stats":
+		return stats(client, c), nil
 	case "send":
 		return send(client, c), nil
 	case "append":
@@ -135,6 +213,15 @@ func carryOut(client *taffrail.Client, c command) (object, error) {
 	return object{}, found.(*member).carryOut(c)
 }
 
+func stats(client *taffrail.Client, c command) object {
+	if found, isMember := members.Load(c.Member); isMember {
+		s := found.(*member).Stats()
+		return object{"healthy": s.Healthy, "processed": s.Processed, "failedAttempts": s.FailedAttempts, "deadLetters": s.DeadLetters, "skipped": s.Skipped, "lag": s.Lag}
+	}
+	s := client.Stats()
+	return object{"healthy": s.Healthy, "sent": s.Sent, "failed": s.Failed, "buffered": s.Buffered}
+}
+
 func connect(c command) error {
 	given := c.Options
 	options := []taffrail.Option{taffrail.WithCredentials(given.Credentials)}
@@ -143,15 +230,29 @@ func connect(c command) error {
 			options = append(options, option)
 		}
 	}
-	codec, isCodec := map[string]taffrail.Compression{"gzip": taffrail.Gzip, "snappy": taffrail.Snappy, "zstd": taffrail.Zstd}[given.Compression]
+	codec, isCodec := map[string]taffrail.Compression{"gzip": taffrail.Gzip, "snappy": taffrail.Snappy, "lz4": taffrail.LZ4, "zstd": taffrail.Zstd}[given.Compression]
 	add(isCodec, taffrail.WithCompression(codec))
 	add(given.BatchBytes > 0, taffrail.WithBatchBytes(given.BatchBytes))
 	add(given.BufferBytes > 0, taffrail.WithBufferBytes(given.BufferBytes))
 	add(given.DeliveryTimeoutMs > 0, taffrail.WithDeliveryTimeout(given.DeliveryTimeoutMs.duration()))
 	add(given.ConnectTimeoutMs > 0, taffrail.WithConnectTimeout(given.ConnectTimeoutMs.duration()))
 	add(given.RequestTimeoutMs > 0, taffrail.WithRequestTimeout(given.RequestTimeoutMs.duration()))
+	add(given.LingerMs > 0, taffrail.WithLinger(given.LingerMs.duration()))
+	add(given.WaitForBroker != nil && !*given.WaitForBroker, taffrail.WithoutWaiting())
+	add(given.ClientID != "", taffrail.WithClientID(given.ClientID))
+	add(given.TLSCAPem != "", taffrail.WithCAPEM([]byte(given.TLSCAPem)))
+	add(given.TLSCertPem != "", taffrail.WithCertificatePEM([]byte(given.TLSCertPem), []byte(given.TLSKeyPem)))
+	add(given.TokenFrom != "", taffrail.WithTokenFunc(func(context.Context) (string, error) {
+		token, err := os.ReadFile(given.TokenFrom)
+		return string(token), err
+	}))
+	if given.Traced {
+		setUpTracer()
+	}
 	client, err := taffrail.Connect(background, c.Bootstrap, options...)
-	clients.Store(c.Client, client)
+	if err == nil {
+		clients.Store(c.Client, client)
+	}
 	return err
 }
 
@@ -186,8 +287,15 @@ func reported(r *taffrail.Record) object {
 
 func send(client *taffrail.Client, c command) object {
 	var sending sync.WaitGroup
+	var shared []byte
+	ctx := propagation.TraceContext{}.Extract(background, propagation.MapCarrier{"traceparent": c.Traceparent})
 	results := make([]object, len(c.Records))
 	for i, record := range toRecords(c) {
+		if c.Overlapping {
+			shared = append(shared[:0], record.Value...)
+			record.Value = shared
+		}
+		began := time.Now()
 		var done func(taffrail.Stored, error)
 		if c.Wait == nil {
 			sending.Add(1)
@@ -196,9 +304,12 @@ func send(client *taffrail.Client, c command) object {
 				if results[i] = (object{"partition": stored.Partition, "offset": stored.Offset}); err != nil {
 					results[i] = failure(err)
 				}
+				if c.Callbacks {
+					results[i]["afterMs"] = time.Since(began).Milliseconds()
+				}
 			}
 		}
-		if err := client.SendAsync(background, c.Topic, record, done); err != nil {
+		if err := client.SendAsync(ctx, c.Topic, record, done); err != nil {
 			if results[i] = failure(err); done != nil {
 				sending.Done()
 			}
@@ -250,24 +361,75 @@ func newMember(client *taffrail.Client, c command) *member {
 		options = append(options, taffrail.ManualCommit())
 	}
 	if r := c.Retry; r != nil {
-		options = append(options, taffrail.Retrying(taffrail.Retry{Attempts: r.Attempts, Backoff: r.BackoffMs.duration(), DeadLetter: r.DeadLetter}))
+		action := map[string]taffrail.FailureAction{"retry": taffrail.KeepTrying, "stop": taffrail.Stop, "deadLetter": taffrail.DeadLetter, "skip": taffrail.Skip}[r.OnFailure]
+		options = append(options, taffrail.Retrying(taffrail.Retry{Attempts: r.Attempts, Backoff: r.BackoffMs.duration(), DeadLetter: r.DeadLetter, OnFailure: action}))
 	}
-	life, stop := context.WithCancel(background)
-	return &member{client.NewConsumer([]string{c.Topic}, c.Group, options...), life, stop, make(chan struct{})}
+	m := &member{released: make(chan struct{}), terms: c}
+	if c.Callbacks || c.StartAt != nil {
+		options = append(options, taffrail.OnAssigned(m.onAssigned), taffrail.OnRevoked(m.onRevoked), taffrail.OnLost(m.onLost))
+	}
+	m.life, m.stop = context.WithCancel(background)
+	m.Consumer = client.NewConsumer([]string{c.Topic}, c.Group, options...)
+	return m
+}
+
+func (m *member) report(event string, record object) {
+	emit(object{"event": event, "member": m.terms.Member, "record": record})
+}
+
+func (m *member) onAssigned(_ context.Context, partitions []taffrail.TopicPartition) (map[taffrail.TopicPartition]int64, error) {
+	starts := map[taffrail.TopicPartition]int64{}
+	for _, each := range partitions {
+		m.report("assigned", object{"partition": each.Partition})
+		if offset, found := m.terms.StartAt[each.Partition]; found {
+			starts[each] = offset
+		}
+	}
+	return starts, nil
+}
+
+func (m *member) onRevoked(ctx context.Context, partitions []taffrail.TopicPartition) error {
+	for _, each := range partitions {
+		m.report("revoked", object{"partition": each.Partition})
+		if last, found := m.finished.LoadAndDelete(each.Partition); found {
+			if _, err := m.CommitRecord(ctx, last.(*taffrail.Record)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (m *member) onLost(_ context.Context, partitions []taffrail.TopicPartition) error {
+	for _, each := range partitions {
+		m.report("lost", object{"partition": each.Partition})
+	}
+	return nil
 }
 
 func (m *member) carryOut(c command) error {
 	isOwned := true
 	switch c.Op {
 	case "consume":
-		if err := m.run(c); !errors.Is(err, context.Canceled) {
-			return err
+		if err := m.run(c); err != nil && !errors.Is(err, context.Canceled) {
+			return cmp.Or(err, m.Close(background))
 		}
+		var err error
+		if c.CommitAtEnd {
+			err = m.Commit(background)
+		}
+		return cmp.Or(err, m.Close(background))
 	case "stop":
 		m.stop()
 	case "release":
 		close(m.released)
 	case "commit":
+		if c.Given {
+			found, _ := m.given.Load(place{c.Partition, c.Offset})
+			record, _ := found.(*taffrail.Record)
+			_, err := m.CommitRecord(background, record)
+			return err
+		}
 		return m.Commit(background)
 	case "pause":
 		isOwned = m.Pause(c.Topic, c.Partition)
@@ -283,16 +445,22 @@ func (m *member) carryOut(c command) error {
 }
 
 func (m *member) run(c command) error {
-	handle := m.handler(c)
-	if c.Output == "" {
-		return m.Run(m.life, handle)
+	switch {
+	case c.Poll != nil:
+		return m.poll(c.Poll.options())
+	case c.Batch != nil:
+		return m.ProcessBatches(m.life, c.Batch.options(), m.handleAll)
+	case c.Concurrency != nil:
+		return m.Process(m.life, taffrail.ProcessOptions{Concurrency: *c.Concurrency}, m.handle)
+	case c.Output == "":
+		return m.Run(m.life, m.handle)
 	}
 	return m.RunTransactions(m.life, taffrail.TransactionOptions{Name: c.Name}, func(ctx context.Context, tx *taffrail.Transaction, records []taffrail.Record) error {
 		for _, r := range records {
 			if err := tx.Send(c.Output, taffrail.Record{Key: r.Key, Value: r.Value}); err != nil {
 				return err
 			}
-			if handle(ctx, &r) != nil {
+			if m.handle(ctx, &r) != nil {
 				return taffrail.ErrAbort
 			}
 		}
@@ -300,27 +468,66 @@ func (m *member) run(c command) error {
 	})
 }
 
-func (m *member) handler(c command) taffrail.Handler {
-	hasFailed := false
-	return func(ctx context.Context, r *taffrail.Record) error {
-		report := func(event string) { emit(object{"event": event, "member": c.Member, "record": reported(r)}) }
-		switch value := string(r.Value); {
-		case value == "poison" || (value == "flaky" && !hasFailed):
-			hasFailed = true
-			report("failed")
-			return errors.New("cannot handle this")
-		case value == "hold" || c.HoldAll:
-			report("held")
-			<-m.released
-		case value == "commit":
-			if err := m.Commit(ctx); err != nil {
-				return err
-			}
+func (m *member) poll(options taffrail.BatchOptions) (err error) {
+	for err == nil {
+		var records []taffrail.Record
+		if records, err = m.Poll(m.life, options); err == nil {
+			err = m.handleAll(m.life, records)
 		}
-		time.Sleep(c.HandlerMs.duration())
-		report("done")
-		return nil
 	}
+	return err
+}
+
+func (m *member) handleAll(ctx context.Context, records []taffrail.Record) error {
+	partitions := []int32{}
+	for _, r := range records {
+		partitions = append(partitions, r.Partition)
+	}
+	slices.Sort(partitions)
+	m.report("batch", object{"size": len(records), "partitions": slices.Compact(partitions)})
+	for i := range records {
+		if err := m.handle(ctx, &records[i]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (m *member) isReleased() bool {
+	select {
+	case <-m.released:
+		return true
+	default:
+		return false
+	}
+}
+
+func (m *member) handle(ctx context.Context, r *taffrail.Record) error {
+	if m.terms.Manual {
+		m.given.Store(place{r.Partition, r.Offset}, r)
+	}
+	switch value := string(r.Value); {
+	case value == "poison" || (value == "flaky" && !m.hasFailed.Load()) || (value == "outage" && !m.isReleased()):
+		m.hasFailed.Store(true)
+		m.report("failed", reported(r))
+		return errors.New("cannot handle this")
+	case value == "later" && !m.isReleased():
+		m.report("later", reported(r))
+		return taffrail.RetryLater(20 * time.Millisecond)
+	case value == "hold" || m.terms.HoldAll:
+		m.report("held", reported(r))
+		<-m.released
+	case value == "commit":
+		if err := m.Commit(ctx); err != nil {
+			return err
+		}
+	}
+	time.Sleep(m.terms.HandlerMs.duration())
+	if m.terms.Manual {
+		m.finished.Store(r.Partition, r)
+	}
+	m.report("done", reported(r))
+	return nil
 }
 
 func createAndDescribe(client *taffrail.Client, name string) (object, error) {

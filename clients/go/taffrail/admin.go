@@ -6,6 +6,8 @@ import (
 	"context"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
@@ -20,11 +22,11 @@ type NewTopic struct {
 	Config     map[string]string
 }
 
-// CreateTopic creates a topic. It fails with TOPIC_EXISTS if the name is taken.
+// CreateTopic creates a topic. It fails with TOPIC_EXISTS if the name is taken, unless an earlier
+// attempt of this call may have taken it.
 func (c *Client) CreateTopic(ctx context.Context, t NewTopic) error {
 	request := &pb.CreateTopicRequest{Topic: t.Name, PartitionCount: t.Partitions, ReplicationFactor: t.Replicas, Configs: t.Config}
-	_, err := invoke(ctx, c.connection, true, pb.NewAdminServiceClient, pb.AdminServiceClient.CreateTopic, request)
-	return err
+	return invokeOnce(ctx, c.connection, "TOPIC_EXISTS", pb.NewAdminServiceClient, pb.AdminServiceClient.CreateTopic, request)
 }
 
 // AddPartitions raises the number of partitions to total. Keys map to other partitions afterwards.
@@ -37,8 +39,7 @@ func (c *Client) AddPartitions(ctx context.Context, topic string, total int32) e
 // DeleteTopic deletes a topic and its records.
 func (c *Client) DeleteTopic(ctx context.Context, topic string) error {
 	request := &pb.DeleteTopicRequest{Topic: topic}
-	_, err := invoke(ctx, c.connection, true, pb.NewAdminServiceClient, pb.AdminServiceClient.DeleteTopic, request)
-	return err
+	return invokeOnce(ctx, c.connection, "UNKNOWN_TOPIC", pb.NewAdminServiceClient, pb.AdminServiceClient.DeleteTopic, request)
 }
 
 // ListTopics returns all topics that the caller may describe, in the order of their names.
@@ -100,8 +101,7 @@ func (c *Client) ResetGroup(ctx context.Context, group, topic string, to Start) 
 // DeleteGroup deletes a group that has no members, with its positions.
 func (c *Client) DeleteGroup(ctx context.Context, group string) error {
 	request := &pb.DeleteGroupRequest{GroupId: group}
-	_, err := invoke(ctx, c.connection, true, pb.NewGroupServiceClient, pb.GroupServiceClient.DeleteGroup, request)
-	return err
+	return invokeOnce(ctx, c.connection, "UNKNOWN_GROUP", pb.NewGroupServiceClient, pb.GroupServiceClient.DeleteGroup, request)
 }
 
 // invoke calls a method of a service, with retries.
@@ -119,6 +119,30 @@ func invoke[S, Q, R any](
 		return response, failure
 	}
 	return response, nil
+}
+
+// invokeOnce makes a change whose repetition fails with a reason. That reason counts as success after
+// an attempt that reached a broker and has an unknown outcome.
+func invokeOnce[S, Q, R any](
+	ctx context.Context, c *connection, repeated string,
+	stub func(grpc.ClientConnInterface) S,
+	method func(S, context.Context, Q, ...grpc.CallOption) (R, error),
+	request Q,
+) error {
+	maybeDone := false
+	_, err := invoke(ctx, c, true, stub, func(s S, ctx context.Context, request Q, _ ...grpc.CallOption) (R, error) {
+		var broker peer.Peer
+		response, err := method(s, ctx, request, grpc.Peer(&broker))
+		if failure := fromStatus(status.Convert(err)); broker.Addr != nil && failure.isPassing() {
+			wasRefused := failure.storedNothing() || failure.Code == codes.Unauthenticated || failure.Reason == "WRONG_CLUSTER"
+			maybeDone = maybeDone || !wasRefused
+		}
+		return response, err
+	}, request)
+	if maybeDone && Reason(err) == repeated {
+		return nil
+	}
+	return err
 }
 
 type page interface {

@@ -7,10 +7,14 @@
 package taffrail
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
+	"slices"
 	"sync"
 
 	"google.golang.org/grpc"
@@ -23,8 +27,9 @@ type Client struct {
 	logger     *slog.Logger
 	writers    sync.Map // the keys are the writers that are open or have a name, as *pb.Writer
 
-	mu            sync.Mutex
-	subscriptions map[*subscription]bool // nil once the client is closed
+	mu        sync.Mutex
+	consumers map[*Consumer]bool // that have joined
+	closing   bool
 }
 
 // Connect waits until one of the brokers "host:port,host:port" answers. If bootstrap is empty, the
@@ -38,37 +43,36 @@ func Connect(ctx context.Context, bootstrap string, options ...Option) (*Client,
 	if err != nil {
 		return nil, fmt.Errorf("taffrail: %w", err)
 	}
-	c, err := newConnection(addresses, files, s.requestTimeout)
+	c, err := newConnection(addresses, files, s)
 	if err != nil {
 		return nil, fmt.Errorf("taffrail: %w", err)
 	}
-	if err := c.greet(ctx, s.connectTimeout); err != nil {
-		if c.close(); err.Reason == "UNAVAILABLE" {
-			err.Message += "; check the address, and whether the cluster uses TLS"
+	if !s.lazy {
+		if err := c.greet(ctx, s.connectTimeout); err != nil {
+			if c.close(); err.Reason == "UNAVAILABLE" {
+				err.Message += "; check the address, and whether the cluster uses TLS"
+			}
+			return nil, err
 		}
-		return nil, err
 	}
-	return &Client{connection: c, producer: startProducer(c, s), logger: s.logger, subscriptions: map[*subscription]bool{}}, nil
+	return &Client{connection: c, producer: startProducer(c, s), logger: s.logger, consumers: map[*Consumer]bool{}}, nil
 }
 
 // Send stores a record, and waits for the acknowledgement. Concurrent calls share batches. If the
 // context ends after the record was buffered, it is still being sent, and the error says MaybeStored.
 func (c *Client) Send(ctx context.Context, topic string, record Record) (Stored, error) {
-	b, index, err := c.producer.send(ctx, topic, &record, true, nil)
-	if err != nil {
-		return Stored{}, err
-	}
-	return b.wait(ctx, index)
+	return c.producer.awaitResult(ctx, submission{topic: topic}, func(s *submission) error {
+		return c.producer.send(ctx, s, &record)
+	})
 }
 
-// SendAsync copies a record into the buffer, and blocks only while that is full. If it returns an
-// error, the record is not sent and done is not called.
+// SendAsync copies a record into the buffer, and blocks only while that is full, or while a reachable
+// broker describes a new topic. If it returns an error, the record is not sent and done is not called.
 //
-// Callbacks run on one goroutine, in the order of each partition, and must not block or call the
-// client. If done is nil, [Client.Flush] or [Client.Close] reports a failure.
+// Callbacks run on one goroutine, in the order of each partition, and must not block. A failure is
+// logged. If done is nil, [Client.Flush] or [Client.Close] also reports it.
 func (c *Client) SendAsync(ctx context.Context, topic string, record Record, done func(Stored, error)) error {
-	_, _, err := c.producer.send(ctx, topic, &record, false, done)
-	return err
+	return c.producer.send(ctx, &submission{topic: topic, call: done}, &record)
 }
 
 // Append stores all records or none in one partition, and returns the place of the first.
@@ -82,55 +86,103 @@ func (c *Client) AppendAt(ctx context.Context, topic string, partition int32, of
 }
 
 func (c *Client) append(ctx context.Context, topic string, partition int32, offset *int64, records []Record) (Stored, error) {
-	b, err := c.producer.sendAll(ctx, topic, partition, offset, records)
-	if err != nil {
-		return Stored{}, err
+	if len(records) == 0 || (offset != nil && *offset < 0) {
+		return Stored{}, errors.New("taffrail: an append needs at least one record, and no negative offset")
 	}
-	return b.wait(ctx, 0)
+	for i := range records {
+		if r := &records[i]; r.namesPartition() && r.Partition != partition {
+			return Stored{}, fmt.Errorf("taffrail: a record names partition %d, but is appended to %d", r.Partition, partition)
+		}
+	}
+	whole := submission{topic: topic, ownBatch: true, pinned: true, partition: partition, expected: offset}
+	return c.producer.awaitResult(ctx, whole, func(s *submission) error { return c.producer.submit(ctx, s, records) })
 }
 
 // Flush waits for all buffered records and their callbacks. It returns the first failure since the
-// last call of a record that has no callback.
-func (c *Client) Flush(ctx context.Context) error { return c.producer.flush(ctx) }
+// last call of a record that has no callback. If the context ends first, the records stay buffered.
+func (c *Client) Flush(ctx context.Context) error {
+	if c.connection.life.Err() != nil {
+		return errClosed()
+	} else if c.producer.isInCallback() {
+		return errInCallback
+	}
+	return c.producer.flush(ctx)
+}
 
 // OpenChannel opens a channel with the present credentials, for the stubs in taffrail/v1. The caller
 // closes it.
 func (c *Client) OpenChannel() (*grpc.ClientConn, error) {
-	return c.connection.open(c.connection.current.Load())
+	if c.connection.life.Err() != nil {
+		return nil, errClosed()
+	}
+	return c.connection.open(c.connection.life, c.connection.current.Load())
 }
 
-// Close ends all consumers, flushes, closes the writers of transactions, and ends all goroutines. If
-// the context ends first, the remaining records fail. It returns what [Client.Flush] returns.
+// Close ends all consumers as [Consumer.Close] does, but their loops return CLIENT_CLOSED. Then it
+// flushes, closes the writers of transactions, and ends all goroutines. It returns what [Client.Flush]
+// returns. If the context ends first, the remaining records fail and are logged. So pass a new
+// context, not the one that a signal has ended.
+//
+// Inside a handler, Close does not wait for the handlers of that consumer, and their records are not
+// committed. Inside a delivery callback, it fails.
 func (c *Client) Close(ctx context.Context) error {
-	c.mu.Lock()
-	subscriptions := c.subscriptions
-	c.subscriptions = nil
-	c.mu.Unlock()
-	for each := range subscriptions {
-		each.close(ctx)
+	if c.producer.isInCallback() {
+		return errInCallback
 	}
+	unfinished := c.closeConsumers(ctx)
 	c.producer.refuseRecords()
 	err := c.producer.flush(ctx)
 	c.closeWriters(ctx)
 	c.connection.close()
 	c.producer.stop()
-	return err
+	if earlier := c.producer.takeUnobserved(); earlier != nil && Reason(earlier) != "CLIENT_CLOSED" {
+		err = errors.Join(err, earlier)
+	}
+	return cmp.Or(err, unfinished)
 }
 
-func (c *Client) subscribe(s *subscription) error {
+func (c *Client) closeConsumers(ctx context.Context) error {
 	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.subscriptions == nil {
-		return errClosed()
+	c.closing = true
+	consumers := slices.Collect(maps.Keys(c.consumers))
+	c.mu.Unlock()
+	var ending sync.WaitGroup
+	errs := make([]error, len(consumers))
+	for i, each := range consumers {
+		if each.stop(errClosed()); each.isInside() {
+			ending.Go(func() { each.leave(ctx) })
+		} else {
+			ending.Go(func() { errs[i] = each.awaitEnd(ctx) })
+		}
 	}
-	c.subscriptions[s] = true
-	s.start()
+	ending.Wait()
+	return errors.Join(errs...)
+}
+
+// subscribe starts a consumer's stream once. Stopped members of its group leave first.
+func (c *Client) subscribe(ctx context.Context, consumer *Consumer) error {
+	c.mu.Lock()
+	if c.closing {
+		c.mu.Unlock()
+		return errClosed()
+	} else if c.consumers[consumer] {
+		c.mu.Unlock()
+		return nil
+	}
+	others := slices.Collect(maps.Keys(c.consumers))
+	c.consumers[consumer] = true
+	c.mu.Unlock()
+	for _, other := range others {
+		if other.group == consumer.group && other.isStaying() {
+			other.leave(ctx)
+		}
+	}
+	consumer.subscription.start()
 	return nil
 }
 
-func (c *Client) unsubscribe(ctx context.Context, s *subscription) {
-	s.close(ctx)
+func (c *Client) unsubscribe(consumer *Consumer) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	delete(c.subscriptions, s)
+	delete(c.consumers, consumer)
 }

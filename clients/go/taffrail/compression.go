@@ -11,6 +11,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/snappy"
 	"github.com/klauspost/compress/zstd"
+	"github.com/pierrec/lz4/v4"
 
 	pb "taffrail.io/api/taffrail/v1"
 )
@@ -22,6 +23,7 @@ type codec struct {
 
 var codecs = map[Compression]codec{
 	Gzip: {gzipCompress, gzipDecompress},
+	LZ4:  {lz4Compress, lz4Decompress},
 	Snappy: {
 		func(plain []byte) []byte { return snappy.Encode(nil, plain) },
 		func(compressed []byte) ([]byte, error) { return snappy.Decode(nil, compressed) },
@@ -32,8 +34,7 @@ var codecs = map[Compression]codec{
 	},
 }
 
-// accepted lacks LZ4, whose batches the broker encodes again for this client.
-var accepted = []pb.Compression{pb.Compression(Gzip), pb.Compression(Snappy), pb.Compression(Zstd)}
+var accepted = []pb.Compression{pb.Compression(Gzip), pb.Compression(Snappy), pb.Compression(LZ4), pb.Compression(Zstd)}
 
 // The constructors fail only for invalid options. Without a stream, they start no goroutine.
 var (
@@ -64,6 +65,19 @@ func gzipDecompress(compressed []byte) ([]byte, error) {
 		return nil, err
 	}
 	return io.ReadAll(reader)
+}
+
+func lz4Compress(plain []byte) []byte {
+	var compressed bytes.Buffer
+	writer := lz4.NewWriter(&compressed)
+	_ = writer.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false)) // as Kafka's clients do
+	_, _ = writer.Write(plain)
+	_ = writer.Close()
+	return compressed.Bytes()
+}
+
+func lz4Decompress(compressed []byte) ([]byte, error) {
+	return io.ReadAll(lz4.NewReader(bytes.NewReader(compressed)))
 }
 
 // compress returns the records unchanged if they would grow, so that a batch stays within its limit.

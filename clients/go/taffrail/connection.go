@@ -4,12 +4,8 @@ package taffrail
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
-	"fmt"
+	"log/slog"
 	"math/rand/v2"
-	"os"
-	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,8 +14,6 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
 	"google.golang.org/grpc/codes"
-	"google.golang.org/grpc/credentials"
-	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/metadata"
 	"google.golang.org/grpc/status"
 
@@ -35,19 +29,22 @@ const (
 	clusterIDHeader = "taffrail-cluster-id"
 )
 
-var tokenPattern = regexp.MustCompile(`^[!-~]+$`)
-
 // connection chooses the broker to talk to. Each call and each stream has a channel of its own. So
 // it resolves the name and reads the credentials again, and can leave a broker without disturbing
 // the others. Only transactions reuse a channel, because they make many calls in a row.
 type connection struct {
-	addresses []string
-	files     Credentials
-	timeout   time.Duration
-	clusterID string // set once, by greet
-	current   atomic.Int32
-	life      context.Context // ends when the client is closed
-	end       context.CancelFunc
+	addresses  []string
+	files      Credentials
+	timeout    time.Duration
+	secrets    secrets
+	tokenCalls chan struct{} // a semaphore
+	tokenLog   tally
+	logger     *slog.Logger
+	clientID   string
+	clusterID  atomic.Pointer[string] // set once, by hello
+	current    atomic.Int32
+	life       context.Context // ends when the client is closed
+	end        context.CancelFunc
 
 	mu    sync.Mutex
 	spare spare
@@ -63,8 +60,15 @@ type spare struct {
 // An attempt uses a channel once. It returns gRPC's errors as they are.
 type attempt func(ctx context.Context, channel *grpc.ClientConn) error
 
-func newConnection(addresses []string, files Credentials, timeout time.Duration) (*connection, error) {
-	c := &connection{addresses: addresses, files: files, timeout: timeout}
+func newConnection(addresses []string, files Credentials, s settings) (*connection, error) {
+	files, err := s.secrets.replace(s.credentials, files)
+	if err != nil {
+		return nil, err
+	}
+	c := &connection{
+		addresses: addresses, files: files, secrets: s.secrets, tokenCalls: make(chan struct{}, maxTokenCalls),
+		timeout: s.requestTimeout, logger: s.logger, clientID: s.clientID,
+	}
 	if _, err := c.security(); err != nil {
 		return nil, err
 	}
@@ -76,6 +80,7 @@ func newConnection(addresses []string, files Credentials, timeout time.Duration)
 func (c *connection) close() {
 	c.end()
 	c.keep(spare{})
+	c.tokenLog.flush()
 }
 
 // keep replaces the spare channel.
@@ -91,7 +96,7 @@ func (c *connection) keep(next spare) {
 }
 
 // borrow returns the spare channel if that may be reused, or else a new one.
-func (c *connection) borrow(index int32, reuse bool) (*grpc.ClientConn, error) {
+func (c *connection) borrow(ctx context.Context, index int32, reuse bool) (*grpc.ClientConn, error) {
 	c.mu.Lock()
 	if found := c.spare; reuse && found.channel != nil && found.index == index && time.Since(found.since) < spareLifetime {
 		c.spare = spare{}
@@ -99,19 +104,38 @@ func (c *connection) borrow(index int32, reuse bool) (*grpc.ClientConn, error) {
 		return found.channel, nil
 	}
 	c.mu.Unlock()
-	return c.open(index)
+	return c.open(ctx, index)
 }
 
-// greet waits until a broker answers, and keeps all later calls in its cluster.
+// greet waits until a broker answers. It needs no call of its own, because lend begins with hello.
 func (c *connection) greet(ctx context.Context, timeout time.Duration) *Error {
+	return c.retry(ctx, timeout, false, func(context.Context, *grpc.ClientConn) error { return nil })
+}
+
+// hello makes a cheap call. The first answer keeps all later calls in its cluster.
+func (c *connection) hello(ctx context.Context, channel *grpc.ClientConn) error {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
 	var headers metadata.MD
-	err := c.retry(ctx, timeout, false, func(ctx context.Context, channel *grpc.ClientConn) error {
-		request := &pb.ListTopicsRequest{PageSize: 1}
-		_, err := pb.NewAdminServiceClient(channel).ListTopics(ctx, request, grpc.Header(&headers))
-		return err
-	})
-	c.clusterID = strings.Join(headers.Get(clusterIDHeader), "")
+	_, err := pb.NewAdminServiceClient(channel).ListTopics(ctx, &pb.ListTopicsRequest{PageSize: 1}, grpc.Header(&headers))
+	if err == nil {
+		c.clusterID.CompareAndSwap(nil, new(strings.Join(headers.Get(clusterIDHeader), "")))
+	}
 	return err
+}
+
+func (c *connection) hasAnswered() bool { return c.clusterID.Load() != nil }
+
+func (c *connection) inCluster(ctx context.Context, channel *grpc.ClientConn, call attempt) error {
+	if !c.hasAnswered() {
+		if err := c.hello(ctx, channel); err != nil {
+			return err
+		}
+	}
+	if id := *c.clusterID.Load(); id != "" {
+		ctx = metadata.AppendToOutgoingContext(ctx, clusterIDHeader, id)
+	}
+	return call(ctx, channel)
 }
 
 // retry makes a unary call, and repeats it after passing failures.
@@ -149,8 +173,14 @@ func (c *connection) use(ctx context.Context, call attempt) *Error {
 }
 
 func (c *connection) lend(ctx context.Context, reuse bool, call attempt) (failure *Error) {
+	if c.life.Err() != nil {
+		return errClosed()
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(c.life, cancel)()
 	index := c.current.Load()
-	channel, err := c.borrow(index, reuse)
+	channel, err := c.borrow(ctx, index, reuse)
 	if err != nil { // a file may be missing while it is being renewed
 		return newError(codes.Unavailable, "", "%v", err)
 	}
@@ -161,16 +191,7 @@ func (c *connection) lend(ctx context.Context, reuse bool, call attempt) (failur
 			channel.Close()
 		}
 	}()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(c.life, cancel)()
-	if c.clusterID != "" {
-		ctx = metadata.AppendToOutgoingContext(ctx, clusterIDHeader, c.clusterID)
-	}
-	if c.life.Err() != nil {
-		return errClosed()
-	}
-	if err = call(ctx, channel); err == nil {
+	if err = c.inCluster(ctx, channel, call); err == nil {
 		return nil
 	}
 	if c.life.Err() != nil {
@@ -187,10 +208,17 @@ func (c *connection) lend(ctx context.Context, reuse bool, call attempt) (failur
 	return failure
 }
 
-func (c *connection) open(index int32) (*grpc.ClientConn, error) {
+func (c *connection) open(ctx context.Context, index int32) (*grpc.ClientConn, error) {
 	options, err := c.security()
 	if err != nil {
 		return nil, err
+	}
+	if c.secrets.token != nil {
+		token, err := c.askToken(ctx)
+		if err != nil {
+			return nil, err
+		}
+		options = append(options, grpc.WithPerRPCCredentials(token))
 	}
 	return grpc.NewClient("passthrough:///"+c.addresses[index], append(options,
 		grpc.WithUserAgent("taffrail-go"),
@@ -204,47 +232,3 @@ func (c *connection) open(index int32) (*grpc.ClientConn, error) {
 		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 3 * time.Second}),
 	)...)
 }
-
-func (c *connection) security() ([]grpc.DialOption, error) {
-	if c.files == (Credentials{}) {
-		return []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}, nil
-	}
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if c.files.TLSCA != "" {
-		pem, err := os.ReadFile(c.files.TLSCA)
-		if err != nil {
-			return nil, fmt.Errorf("cannot read tls-ca: %w", err)
-		}
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(pem) {
-			return nil, fmt.Errorf("tls-ca %s must contain certificates as PEM", c.files.TLSCA)
-		}
-	}
-	if c.files.TLSCert != "" {
-		identity, err := tls.LoadX509KeyPair(c.files.TLSCert, c.files.TLSKey)
-		if err != nil {
-			return nil, fmt.Errorf("cannot use tls-cert %s with its key: %w", c.files.TLSCert, err)
-		}
-		config.Certificates = []tls.Certificate{identity}
-	}
-	options := []grpc.DialOption{grpc.WithTransportCredentials(credentials.NewTLS(config))}
-	if c.files.TokenFile == "" {
-		return options, nil
-	}
-	text, err := os.ReadFile(c.files.TokenFile)
-	if err != nil {
-		return nil, fmt.Errorf("cannot read token-file: %w", err)
-	}
-	token := strings.TrimSpace(string(text))
-	if !tokenPattern.MatchString(token) {
-		return nil, fmt.Errorf("token-file %s must contain one token", c.files.TokenFile)
-	}
-	return append(options, grpc.WithPerRPCCredentials(bearer(token))), nil
-}
-
-type bearer string
-
-func (b bearer) GetRequestMetadata(context.Context, ...string) (map[string]string, error) {
-	return map[string]string{"authorization": "Bearer " + string(b)}, nil
-}
-
-func (bearer) RequireTransportSecurity() bool { return true }

@@ -6,56 +6,69 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	pb "taffrail.io/api/taffrail/v1"
 )
 
-// turn is the time after which a part of a response is committed.
-const turn = 250 * time.Millisecond
+// slabRecords is the number of records that are allocated together.
+const slabRecords = 64
 
-// A Handler processes a record. The record is done when the handler returns nil. To keep it, the
-// handler copies the struct. Its key and value then keep their whole batch in memory.
+// A Handler processes a record. The record is done when the handler returns nil. The handler may keep
+// it, which keeps its whole batch in memory.
 type Handler func(ctx context.Context, record *Record) error
 
 // ErrStop, returned by a handler, counts its records as done and ends the reading without an error.
 var ErrStop = errors.New("taffrail: stop")
 
-// Consumer is a member of a group. Any goroutine may call its methods, also its handler.
+var errNoHandler = errors.New("taffrail: the handler must not be nil")
+
+// Consumer is a member of a group. Any goroutine may call its methods, also its handler. It has one
+// loop: one call of a method that takes a handler, or a series of calls of [Consumer.Poll].
 type Consumer struct {
-	client       *Client
-	subscription *subscription
-	retry        *Retry
-	group        string
-	topics       []string
-	started      atomic.Bool
-	// transactional rules out Commit and Seek, which commit records without their output.
-	transactional atomic.Bool
+	client           *Client
+	subscription     *subscription
+	settings         memberSettings
+	group            string
+	counters         counters
+	failureLog       tally
+	looping, workers goroutines
+
+	// The subscription's lock guards the rest.
+	form     form
+	busy     bool        // a loop or the last callbacks run
+	stopping error       // result of the loop, once that must end
+	closed   bool        // by Close or by a failure
+	staying  *time.Timer // limits the wait for a last manual commit
+	left     bool
 }
 
-// NewConsumer returns a member of a group, which joins in [Consumer.Run].
+// NewConsumer returns a member of a group, which joins when its loop starts. The loop also reports
+// invalid arguments.
 func (c *Client) NewConsumer(topics []string, group string, options ...ConsumerOption) *Consumer {
-	topics = slices.Clone(topics)
-	s := memberSettings{membership: &pb.Membership{GroupId: group, Topics: topics, ClientId: "taffrail-go"}}
-	for _, option := range options {
-		option(&s)
-	}
-	sub := newSubscription(c.connection, c.logger, &pb.ConsumeOpen{Membership: s.membership}, !s.manual)
-	return &Consumer{client: c, subscription: sub, retry: s.retry, group: group, topics: topics}
+	s := newMemberSettings(&pb.Membership{GroupId: group, Topics: slices.Clone(topics), ClientId: c.connection.clientID}, options)
+	sub := newSubscription(c.connection, c.logger.With("group", group), &pb.ConsumeOpen{Membership: s.membership}, !s.manual)
+	sub.inbox.listens = s.listener.revoked != nil
+	return &Consumer{client: c, subscription: sub, settings: s, group: group}
 }
 
 // Consume runs a new member of a group; see [Consumer.Run].
 func (c *Client) Consume(ctx context.Context, topic, group string, handle Handler, options ...ConsumerOption) error {
-	return c.NewConsumer([]string{topic}, group, options...).Run(ctx, handle)
+	consumer := c.NewConsumer([]string{topic}, group, options...)
+	consumer.closed = true // it must not stay for a commit, because the caller cannot make one
+	return consumer.Run(ctx, handle)
 }
 
 // Read passes the records of a topic to the handler, without a group. It ends as [Consumer.Run] does,
 // or with nil at the end that the options name.
 func (c *Client) Read(ctx context.Context, topic string, options ReadOptions, handle Handler) error {
+	if !isName(topic) {
+		return errTopicName()
+	}
 	terms := &pb.ConsumeOpen{Reader: &pb.TopicReader{
-		Topic: topic, Start: options.Start.proto(), UntilEnd: options.UntilEnd, Partitions: options.Partitions,
+		Topic: topic, Start: options.Start.proto(), UntilEnd: options.UntilEnd, Partitions: slices.Clone(options.Partitions),
 	}}
 	reader := Consumer{client: c, subscription: newSubscription(c.connection, c.logger, terms, false)}
 	return reader.Run(ctx, handle)
@@ -63,130 +76,151 @@ func (c *Client) Read(ctx context.Context, topic string, options ReadOptions, ha
 
 // Run passes records to the handler, one at a time, and commits those that are done. It leaves the
 // group and returns when the context ends or the handler fails. The next owner of a partition
-// begins with the record that failed. A consumer runs once.
+// begins with the record that failed. A consumer runs once. For a service, see [Consumer.Process].
 func (c *Consumer) Run(ctx context.Context, handle Handler) error {
-	if c.retry != nil {
-		if err := c.checkRetry(ctx); err != nil {
-			return err
-		}
+	if handle == nil {
+		return errNoHandler
 	}
-	return c.run(ctx, func(current *chunk) error {
-		var record Record
-		var turnIsOver atomic.Bool
-		defer time.AfterFunc(turn, func() { turnIsOver.Store(true) }).Stop()
+	f, err := c.runFailures()
+	if err != nil {
+		return err
+	}
+	return c.runSerially(ctx, f, handle)
+}
+
+func (c *Consumer) runSerially(ctx context.Context, f *failures, handle Handler) error {
+	return c.inTurns(ctx, serial, math.MaxInt, f.prepare, func(l *loan, earlier postponement) error {
+		var slab []Record
+		defer time.AfterFunc(turn, func() { l.interrupted.Store(true) }).Stop()
+		current := l.chunks[0]
 		for i := range current.entries {
-			if err := current.read(i, &record); err != nil {
+			if i%slabRecords == 0 {
+				slab = make([]Record, min(slabRecords, len(current.entries)-i))
+			}
+			record := &slab[i%slabRecords]
+			if err := current.read(i, record); err != nil {
 				return err
 			}
-			current.given.Add(1)
-			err := handle(ctx, &record)
-			if err != nil && c.retry != nil {
-				err = c.repeat(ctx, current, i, handle, err)
+			l.given.Add(1)
+			err := handle(ctx, record)
+			if err != nil {
+				return c.afterError(ctx, f, err, l, i, earlier)
 			}
-			if err == nil || errors.Is(err, ErrStop) {
-				current.done.Add(1)
-			}
-			if err != nil || current.interrupted.Load() || ctx.Err() != nil || turnIsOver.Load() {
-				return err
+			l.done.Add(1)
+			if c.counters.processed.Add(1); l.interrupted.Load() || ctx.Err() != nil {
+				break
 			}
 		}
 		return nil
 	})
 }
 
-// RunBatches is like [Consumer.Run], but passes many records of one partition at a time. They are
-// done together, so it cannot be combined with [Retrying].
-func (c *Consumer) RunBatches(ctx context.Context, handle func(context.Context, []Record) error) error {
-	if c.retry != nil {
-		return errors.New("taffrail: Retrying needs a handler of single records")
+// afterError ends a turn at the record for which the handler has returned an error.
+func (c *Consumer) afterError(ctx context.Context, f *failures, err error, l *loan, index int, earlier postponement) error {
+	offset := l.chunks[0].entries[index].offset
+	if earlier.offset != offset {
+		earlier.failures = 0
 	}
-	return c.run(ctx, func(current *chunk) error {
-		records, err := current.readAll()
+	l.given.Store(int64(index))
+	result := f.after(ctx, err, earlier.failures, l, l.chunks[0], index)
+	if result.done {
+		l.done.Add(1)
+	} else {
+		c.subscription.locked(func(in *inbox) { in.postpone(l, postponement{offset, result.failures, time.Now().Add(result.delay)}) })
+	}
+	return result.err
+}
+
+// RunBatches is like [Consumer.Run], but passes many records of one partition at a time. They are
+// done together, so it cannot be combined with [Retrying]. See also [Consumer.ProcessBatches].
+func (c *Consumer) RunBatches(ctx context.Context, handle func(context.Context, []Record) error) error {
+	if handle == nil {
+		return errNoHandler
+	}
+	if err := c.refuseRetrying("RunBatches"); err != nil {
+		return err
+	}
+	f := c.noRetries()
+	return c.inTurns(ctx, serial, math.MaxInt, f.prepare, func(l *loan, earlier postponement) error {
+		records, err := give(l)
 		if err != nil {
 			return err
 		}
-		current.given.Store(int32(len(records)))
-		if err = handle(ctx, records); err == nil || errors.Is(err, ErrStop) {
-			current.done.Store(int32(len(records)))
+		if err = handle(ctx, records); !isDone(err) {
+			return c.afterError(ctx, f, err, l, 0, earlier)
+		}
+		c.markDone(l)
+		return err
+	})
+}
+
+// inTurns runs a loop that processes records of one response at a time.
+func (c *Consumer) inTurns(ctx context.Context, wanted form, maxRecords int, prepare func(context.Context) error, process func(*loan, postponement) error) error {
+	return c.loop(ctx, wanted, prepare, func() error {
+		var l *loan
+		var earlier postponement
+		err := c.await(ctx, func(in *inbox, now time.Time) (bool, time.Duration) {
+			if l = in.take(now, maxRecords); l != nil {
+				earlier, l.holding.retrying = l.holding.retry, 0
+			}
+			return l != nil, time.Hour
+		})
+		if err == nil {
+			err = process(l, earlier)
+		}
+		if err = cmp.Or(err, ctx.Err()); err == nil { // otherwise a last commit may precede a release
+			c.subscription.locked(func(in *inbox) {
+				in.settle(l)
+				in.regulate(time.Now())
+			})
 		}
 		return err
 	})
 }
 
-func (c *Consumer) run(ctx context.Context, process func(*chunk) error) error {
-	if err := c.start(false); err != nil {
-		return err
-	}
-	return c.deliver(ctx, process)
-}
-
-func (c *Consumer) start(transactional bool) error {
-	if c.started.Swap(true) {
-		return errors.New("taffrail: a consumer runs once; create another")
-	}
-	if transactional {
-		c.transactional.Store(true)
-		c.subscription.locked(func(in *inbox) { in.autoCommit = false })
-	}
-	return nil
-}
-
-func (c *Consumer) deliver(ctx context.Context, process func(*chunk) error) error {
-	if err := c.client.subscribe(c.subscription); err != nil {
-		return err
-	}
-	defer c.client.unsubscribe(context.WithoutCancel(ctx), c.subscription)
-	for {
-		current, err := c.subscription.next(ctx)
-		if current == nil {
-			return err
-		}
-		if err := process(current); errors.Is(err, ErrStop) {
-			return nil
-		} else if err != nil && err != errInterrupted {
-			return err
-		}
-	}
-}
-
-// Commit commits all records that the handler has got, and waits until the group has stored that.
-// Partitions that this member has lost are left out; their next owner repeats the records.
-func (c *Consumer) Commit(ctx context.Context) error {
-	if c.transactional.Load() {
-		return errors.New("taffrail: only transactions commit the records of this consumer")
-	}
-	return c.subscription.commit(ctx)
-}
-
-// Assignment returns the partitions that this member reads, in ascending order.
+// Assignment returns the partitions that this member reads, in ascending order. It is empty once no
+// broker has answered for the session timeout.
 func (c *Consumer) Assignment() (owned []TopicPartition) {
-	c.subscription.mu.Lock()
-	defer c.subscription.mu.Unlock()
-	for name, h := range c.subscription.inbox.holdings {
-		if !h.revoked {
-			owned = append(owned, name)
-		}
-	}
-	slices.SortFunc(owned, func(a, b TopicPartition) int {
-		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	})
+	c.subscription.locked(func(*inbox) { owned = c.subscription.assignment() })
 	return owned
 }
 
 // Pause holds back the records of a partition. It reports false if this member does not have it.
 func (c *Consumer) Pause(topic string, partition int32) bool {
-	return c.subscription.change(TopicPartition{topic, partition}, (*inbox).pause)
+	return c.change("Pause", TopicPartition{topic, partition}, (*inbox).pause)
 }
 
 // Resume ends a pause. It also ends when the partition moves or the group is reset.
 func (c *Consumer) Resume(topic string, partition int32) bool {
-	return c.subscription.change(TopicPartition{topic, partition}, (*inbox).resume)
+	return c.change("Resume", TopicPartition{topic, partition}, (*inbox).resume)
 }
 
 // Seek continues a partition at an offset. The group's committed position never moves back.
-// It reports false if this member does not have the partition, or runs transactions.
+// It reports false if this member does not have the partition, or runs transactions. To start at an
+// offset, use [OnAssigned].
 func (c *Consumer) Seek(topic string, partition int32, offset int64) bool {
-	return !c.transactional.Load() && c.subscription.change(TopicPartition{topic, partition}, func(in *inbox, h *holding) {
+	isRefused := false
+	c.subscription.locked(func(in *inbox) {
+		if isRefused = c.form == transacting; isRefused {
+			in.warn("Seek has no effect with transactions, because it would commit records without their output")
+		} else if offset < 0 {
+			in.warn("Seek got the negative offset %d, and uses 0", offset)
+		}
+	})
+	return !isRefused && c.change("Seek", TopicPartition{topic, partition}, func(in *inbox, h *holding) {
 		in.seek(h, max(offset, 0))
 	})
+}
+
+func (c *Consumer) change(call string, name TopicPartition, how func(*inbox, *holding)) (isOwned bool) {
+	c.subscription.update(func(in *inbox) {
+		h := in.holdings[name]
+		if isOwned = h != nil && !h.revoked && !c.subscription.closing; isOwned {
+			how(in, h)
+			in.regulate(time.Now())
+		} else if c.form == unused {
+			in.warn("%s has no effect before the consumer's loop, because no partition is assigned yet; use OnAssigned", call)
+		}
+	})
+	return isOwned
 }

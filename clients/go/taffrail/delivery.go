@@ -17,6 +17,7 @@ type delivery struct {
 	partition int32
 	batches   []*pb.RecordBatch // uncompressed
 	entries   []entry
+	receipt   uint64
 }
 
 // entry is the place of a record in a delivery.
@@ -32,7 +33,7 @@ func decode(topic string, partition int32, batches []*pb.RecordBatch) (delivery,
 	for _, batch := range batches {
 		count += int(batch.GetRecordCount())
 	}
-	d := delivery{topic, partition, batches, make([]entry, 0, min(max(count, 0), 1<<20))}
+	d := delivery{topic: topic, partition: partition, batches: batches, entries: make([]entry, 0, min(max(count, 0), 1<<20))}
 	for i, batch := range batches {
 		var err error
 		if batch.Records, err = decompress(batch); err != nil {
@@ -65,17 +66,37 @@ func (d delivery) from(index int) delivery {
 	return d
 }
 
-func (d delivery) atMost(count int) *delivery {
-	d.entries = d.entries[:min(count, len(d.entries))]
-	return &d
+// averageBytes returns the memory for one record.
+func (d *delivery) averageBytes() int {
+	const entryBytes = 24
+	bytes := 0
+	for _, batch := range d.batches {
+		bytes += len(batch.Records)
+	}
+	return entryBytes + bytes/max(1, len(d.entries))
 }
 
-// read decodes a record. Its key and value share the batch's memory.
+// place names a record for the log.
+func (d *delivery) place(index int) []any {
+	return []any{"topic", d.topic, "partition", d.partition, "offset", d.entries[index].offset}
+}
+
+// key returns nil if the record has none.
+func (d *delivery) key(index int) (key []byte) {
+	e := d.entries[index]
+	for field := (fields{data: d.batches[e.batch].Records[e.from:e.to]}); field.next(); {
+		if field.number == 1 {
+			key = field.bytes()
+		}
+	}
+	return key
+}
+
+// read decodes a record into a zero Record. Its key and value share the batch's memory.
 func (d *delivery) read(index int, r *Record) error {
 	e := d.entries[index]
 	batch := d.batches[e.batch]
-	r.Key, r.Value, r.Headers, r.Pinned = nil, nil, nil, false
-	r.Topic, r.Partition, r.Offset, r.LeaderEpoch = d.topic, d.partition, e.offset, e.leaderEpoch
+	r.Topic, r.Partition, r.Offset, r.LeaderEpoch, r.Receipt = d.topic, d.partition, e.offset, e.leaderEpoch, d.receipt
 	timeMs := batch.GetBaseTimestampMs()
 	field := fields{data: batch.Records[e.from:e.to]}
 	for field.next() {
@@ -94,10 +115,10 @@ func (d *delivery) read(index int, r *Record) error {
 	return field.err
 }
 
-func (d *delivery) readAll() ([]Record, error) {
-	records := make([]Record, len(d.entries))
-	for i := range records {
-		if err := d.read(i, &records[i]); err != nil {
+func (d *delivery) appendAll(records []Record) ([]Record, error) {
+	for i := range d.entries {
+		records = append(records, Record{})
+		if err := d.read(i, &records[len(records)-1]); err != nil {
 			return nil, err
 		}
 	}

@@ -57,6 +57,10 @@ func errClosed() *Error {
 	return newError(codes.FailedPrecondition, "CLIENT_CLOSED", "the client is closed")
 }
 
+func errTopicName() *Error {
+	return newError(codes.InvalidArgument, "", "the topic needs a name in UTF-8")
+}
+
 func fromContext(ctx context.Context, maybeStored bool) *Error {
 	e := newError(status.FromContextError(ctx.Err()).Code(), "", "%v", ctx.Err())
 	e.MaybeStored, e.cause = maybeStored, ctx.Err()

@@ -3,8 +3,9 @@
 package taffrail
 
 import (
+	"fmt"
 	"slices"
-	"sync/atomic"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -45,11 +46,30 @@ type holding struct {
 	TopicPartition
 	topicID string
 	grant   int64
+	receipt uint64 // of its records since the last seek
 	// The positions are in the order in which a record passes them.
 	received, taken, processed, stored position
-	seeks                              int // not confirmed yet
+	queue                              backlog // received, and not taken
+	seeks                              int     // not confirmed yet
 	paused, revoked, released          bool
-	held                               []*chunk // while it is paused
+	announced                          bool // from OnAssigned until OnRevoked
+	retry                              postponement
+
+	stopped  bool     // paused at the broker, by the application or by regulate
+	consumed position // end of the records that no longer count in the broker's window
+	lastTurn int      // records that were finished in it
+
+	retrying      int   // records that wait for another attempt
+	replayEnd     int64 // committed offset at the last seek
+	highWatermark int64
+	measured      time.Time // zero while the high watermark is unknown
+}
+
+// postponement holds a whole partition back, because its next record or OnAssigned must be repeated.
+type postponement struct {
+	offset   int64
+	failures int
+	due      time.Time
 }
 
 func (h *holding) at(p position) []*pb.GroupPosition {
@@ -60,53 +80,42 @@ func (h *holding) at(p position) []*pb.GroupPosition {
 	return []*pb.GroupPosition{{Topic: h.Topic, Partition: h.Partition, TopicId: h.topicID, Grant: h.grant, Position: at}}
 }
 
-// chunk holds the records of one response. The handler's goroutine counts without the lock.
-type chunk struct {
-	delivery
-	holding     *holding
-	start, end  position
-	given       atomic.Int32 // records that the handler has got
-	done        atomic.Int32 // and finished
-	interrupted atomic.Bool  // it must return the chunk after the current record
-	void        bool         // a seek has replaced its positions
-}
-
-func (c *chunk) position(count int) position {
-	switch count {
-	case len(c.entries):
-		return c.end
-	case 0:
-		return c.start
-	}
-	last := c.entries[count-1]
-	return position{last.offset + 1, last.leaderEpoch}
-}
-
-// span returns the position that a transaction commits for the records that the handler has got.
-func (c *chunk) span() []*pb.GroupPosition {
-	// After an unclean election, the first record can be the lower one.
-	from, first := c.holding.processed.offset, c.entries[0].offset
-	span := c.holding.at(c.position(int(c.given.Load())))
-	span[0].FromOffset, span[0].GapEndOffset = proto.Int64(min(from, first)), max(from, first)
-	return span
-}
-
 // inbox makes the decisions of a client of Consume, with or without a group (PROTOCOL.md). It does
 // no I/O, and has no lock of its own.
 type inbox struct {
 	terms      *pb.ConsumeOpen
 	autoCommit bool
 	holdings   map[TopicPartition]*holding
-	queue      []*chunk
-	current    *chunk
-	leaving    bool
-	connected  bool
-	requests   []*pb.ConsumeRequest // for the present stream
+	circle     []*holding // the same, in the order of their turns
+	cursor     int
+	loans      map[TopicPartition]*loan // a lost grant's loan holds back the next grant
+	demand     int                      // records that a partition buffers for lists or concurrency; otherwise 0
+
+	firstReceipt, lastReceipt uint64
+
+	listens  bool       // OnRevoked must run before a release
+	lost     []*holding // wait for OnLost
+	losses   int64
+	warnings []string // for the log
+
+	ending    bool // the loop is over, and only leave releases partitions
+	leaving   bool
+	connected bool
+	live      bool                 // the present stream has answered, and is not silent
+	requests  []*pb.ConsumeRequest // for the present stream
+}
+
+// newInbox takes the number after which its receipts begin.
+func newInbox(terms *pb.ConsumeOpen, autoCommit bool, receipt uint64) *inbox {
+	return &inbox{
+		terms: terms, autoCommit: autoCommit, firstReceipt: receipt, lastReceipt: receipt,
+		holdings: map[TopicPartition]*holding{}, loans: map[TopicPartition]*loan{},
+	}
 }
 
 // send drops the request while there is no stream. The next one begins with the whole state.
 func (in *inbox) send(request *pb.ConsumeRequest) {
-	if in.connected {
+	if in.connected && !in.leaving {
 		in.requests = append(in.requests, request)
 	}
 }
@@ -122,7 +131,7 @@ func (in *inbox) connect() {
 		}
 		first.Open.Membership.Owned = append(first.Open.Membership.Owned, h.at(h.taken)...)
 		first.Commits = append(first.Commits, h.at(h.processed)...)
-		if h.paused {
+		if h.stopped = h.paused; h.paused {
 			first.Paused = append(first.Paused, h.at(h.taken)...)
 		}
 		if h.released {
@@ -134,13 +143,14 @@ func (in *inbox) connect() {
 
 // disconnect discards the buffer, because the next stream must confirm the ownership first.
 func (in *inbox) disconnect() {
-	in.connected, in.requests, in.queue = false, nil, nil
+	in.connected, in.live, in.requests = false, false, nil
 	for _, h := range in.holdings {
-		h.held, h.received, h.seeks = nil, h.taken, 0
+		h.queue, h.received, h.consumed, h.seeks, h.stopped = backlog{}, h.taken, h.taken, 0, false
 	}
 }
 
-func (in *inbox) onResponse(response *pb.ConsumeResponse, records delivery) {
+func (in *inbox) onResponse(response *pb.ConsumeResponse, records delivery, now time.Time) {
+	in.live = true
 	if id := response.GetJoined().GetMemberId(); id != "" {
 		in.terms.Membership.MemberId = id
 	}
@@ -156,31 +166,61 @@ func (in *inbox) onResponse(response *pb.ConsumeResponse, records delivery) {
 		for len(records.entries) > 0 && records.entries[0].offset < h.received.offset { // the start is inside a batch
 			records = records.from(1)
 		}
-		end := positionOf(response.GetNext())
-		in.queue = append(in.queue, &chunk{holding: h, delivery: records, start: h.received, end: end})
-		h.received = end
+		records.receipt, h.received = h.receipt, positionOf(response.GetNext())
+		h.queue.push(&chunk{records, h.received, now, records.averageBytes()})
+		h.highWatermark, h.measured = response.GetHighWatermark(), now
 	}
+	in.regulate(now)
 }
 
 func (in *inbox) change(changes *pb.AssignmentChanges) {
 	in.each(changes.GetLost(), func(h *holding, _ position) {
-		in.interrupt(h)
-		delete(in.holdings, h.TopicPartition)
+		in.losses++
+		in.warn("lost partition %s-%d; its records from offset %d will be repeated", h.Topic, h.Partition, h.stored.offset)
+		in.forget(h)
 	})
 	in.each(changes.GetRevoked(), func(h *holding, _ position) {
-		if h.revoked = true; !in.interrupt(h) {
-			in.release(h)
+		if !h.revoked { // a new stream repeats it, perhaps while OnRevoked runs
+			h.revoked, h.queue = true, backlog{}
+			in.interrupt(h, false)
+			in.releaseIfFree(h)
 		}
 	})
 	for _, granted := range changes.GetAssigned() {
 		if in.find(granted) == nil { // a reader gets its partitions again on each stream
-			name, start := TopicPartition{granted.GetTopic(), granted.GetPartition()}, positionOf(granted)
-			in.holdings[name] = &holding{
-				TopicPartition: name, topicID: granted.GetTopicId(), grant: granted.GetGrant(),
-				received: start, taken: start, processed: start, stored: start,
-			}
+			in.assign(granted)
 		}
 	}
+}
+
+func (in *inbox) assign(granted *pb.GroupPosition) {
+	name, start := TopicPartition{granted.GetTopic(), granted.GetPartition()}, positionOf(granted)
+	if earlier := in.holdings[name]; earlier != nil {
+		in.forget(earlier)
+	}
+	h := &holding{TopicPartition: name, topicID: granted.GetTopicId(), grant: granted.GetGrant(), stored: start}
+	in.startAt(h, start)
+	in.holdings[name], in.circle = h, append(in.circle, h)
+}
+
+func (in *inbox) startAt(h *holding, start position) {
+	in.lastReceipt++
+	h.received, h.consumed, h.taken, h.processed = start, start, start, start
+	h.receipt, h.replayEnd = in.lastReceipt, h.stored.offset
+	h.queue, h.retry, h.retrying = backlog{}, postponement{}, 0
+}
+
+func (in *inbox) forget(h *holding) {
+	in.interrupt(h, true)
+	delete(in.holdings, h.TopicPartition)
+	in.circle = slices.DeleteFunc(in.circle, func(other *holding) bool { return other == h })
+	if h.queue = (backlog{}); h.announced {
+		in.lost = append(in.lost, h)
+	}
+}
+
+func (in *inbox) warn(format string, args ...any) {
+	in.warnings = append(in.warnings, fmt.Sprintf(format, args...))
 }
 
 func (in *inbox) find(granted *pb.GroupPosition) *holding {
@@ -201,131 +241,118 @@ func (in *inbox) each(positions []*pb.GroupPosition, visit func(*holding, positi
 
 func (in *inbox) holds(h *holding) bool { return in.holdings[h.TopicPartition] == h }
 
-// interrupt reports whether the handler is processing a record of the partition.
-func (in *inbox) interrupt(h *holding) bool {
-	if in.current == nil || in.current.holding != h {
-		return false
-	}
-	in.current.interrupted.Store(true)
-	return true
-}
-
-func (in *inbox) release(h *holding) {
-	h.released, h.taken = true, h.processed
-	in.send(&pb.ConsumeRequest{Released: h.at(h.processed)})
-	in.forgetIfStored(h)
-}
-
-func (in *inbox) forgetIfStored(h *holding) {
-	if h.released && !h.processed.isAfter(h.stored) {
-		delete(in.holdings, h.TopicPartition)
+// interrupt asks the application to return the partition's loan.
+func (in *inbox) interrupt(h *holding, void bool) {
+	if l := in.loans[h.TopicPartition]; l != nil {
+		l.interrupted.Store(true)
+		l.void = l.void || void
 	}
 }
 
-func (in *inbox) take() *chunk {
-	for len(in.queue) > 0 {
-		c := in.queue[0]
-		in.queue[0], in.queue = nil, in.queue[1:]
-		switch h := c.holding; {
-		case !in.holds(h) || h.revoked:
-		case h.paused:
-			h.held = append(h.held, c)
-		default:
-			in.current, h.taken = c, c.end
-			return c
-		}
+func (in *inbox) interruptAll() {
+	for _, l := range in.loans {
+		l.interrupted.Store(true)
 	}
-	return nil
 }
 
-// finish takes the current chunk back. Its finished records are processed; the rest is queued.
-func (in *inbox) finish() {
-	c := in.current
-	if in.current = nil; c == nil || !in.holds(c.holding) {
-		return
-	}
-	h, done := c.holding, int(c.done.Load())
-	if !c.void {
-		if h.taken = c.position(done); done < len(c.entries) {
-			rest := &chunk{holding: h, delivery: c.from(done), start: h.taken, end: c.end}
-			in.queue = slices.Insert(in.queue, 0, rest)
-		}
-		if !in.autoCommit {
-			in.send(&pb.ConsumeRequest{Consumed: h.at(h.taken)})
-		} else if done > 0 || len(c.entries) == 0 {
-			h.processed = h.taken
-			in.send(&pb.ConsumeRequest{Commits: h.at(h.taken)})
-		}
-	}
-	if h.revoked {
+// releaseIfFree releases a revoked partition, unless a handler or OnRevoked comes first.
+func (in *inbox) releaseIfFree(h *holding) {
+	l := in.loans[h.TopicPartition]
+	isBusy := in.ending || (l != nil && l.holding == h) || (in.listens && h.announced)
+	if h.revoked && !h.released && in.holds(h) && !isBusy {
 		in.release(h)
 	}
 }
 
-// commit commits all records that the handler has got, and returns the positions.
-func (in *inbox) commit() map[*holding]position {
-	wanted, request := map[*holding]position{}, &pb.ConsumeRequest{}
-	for _, h := range in.holdings {
-		h.processed = h.taken
-		if c := in.current; c != nil && c.holding == h && !c.void {
-			h.processed = c.position(int(c.given.Load()))
-		}
-		if h.processed.isAfter(h.stored) {
-			wanted[h], request.Commits = h.processed, append(request.Commits, h.at(h.processed)...)
+func (in *inbox) release(h *holding) {
+	in.warnIfUncommitted(h)
+	h.released, h.announced, h.taken = true, false, h.processed
+	in.send(&pb.ConsumeRequest{Released: h.at(h.processed)})
+	in.forgetIfStored(h)
+}
+
+func (in *inbox) warnIfUncommitted(h *holding) {
+	if given := in.given(h); given.isAfter(h.processed) {
+		in.warn("released partition %s-%d with uncommitted records; offsets %d to %d will be repeated",
+			h.Topic, h.Partition, h.processed.offset, given.offset-1)
+	}
+}
+
+func (in *inbox) forgetIfStored(h *holding) {
+	if h.released && !h.processed.isAfter(h.stored) {
+		in.forget(h)
+	}
+}
+
+// postpone holds a partition back until its next record is due again.
+func (in *inbox) postpone(l *loan, until postponement) {
+	if !l.void {
+		l.holding.retry, l.holding.retrying = until, 1
+	}
+}
+
+// untilRetry returns the time until a postponed partition is due.
+func (in *inbox) untilRetry(now time.Time) time.Duration {
+	wait := time.Hour
+	for _, h := range in.circle {
+		if h.retry.due.After(now) {
+			wait = min(wait, h.retry.due.Sub(now))
 		}
 	}
-	if len(wanted) > 0 {
-		in.send(request)
-	}
-	return wanted
+	return wait
 }
 
 // transacted notes that a transaction has committed the records that the handler has got.
-func (in *inbox) transacted(c *chunk) {
-	c.done.Store(c.given.Load())
-	if h := c.holding; in.holds(h) {
-		end := c.position(int(c.given.Load()))
+func (in *inbox) transacted(l *loan) {
+	if h := l.holding; in.holds(h) {
+		end := l.position(l.given.Load())
 		h.processed, h.stored = end, end
 		in.send(&pb.ConsumeRequest{Commits: h.at(end)})
 	}
 }
 
-// rewind releases the partition of the current chunk. It returns under a new grant, at the group's
+// rewind releases the partition of a loan. It returns under a new grant, at the group's
 // position. The others keep their records, so an input that always fails cannot starve them.
-func (in *inbox) rewind() {
-	c := in.current
-	if in.current = nil; c != nil && in.holds(c.holding) {
-		c.holding.revoked = true
-		in.release(c.holding)
-	}
+func (in *inbox) rewind(l *loan) {
+	l.holding.revoked, l.holding.queue = true, backlog{}
+	in.settle(l)
 }
 
 func (in *inbox) pause(h *holding) {
 	h.paused = true
-	in.interrupt(h)
-	in.send(&pb.ConsumeRequest{Paused: h.at(h.taken)})
+	in.interrupt(h, false)
 }
 
-func (in *inbox) resume(h *holding) {
-	h.paused, h.held, in.queue = false, nil, append(h.held, in.queue...)
-	in.send(&pb.ConsumeRequest{Resumed: h.at(h.taken)})
-}
+func (in *inbox) resume(h *holding) { h.paused = false }
 
 func (in *inbox) seek(h *holding, offset int64) {
-	if in.interrupt(h) {
-		in.current.void = true
-	}
-	in.queue = slices.DeleteFunc(in.queue, func(c *chunk) bool { return c.holding == h })
-	to := position{offset, noEpoch}
-	h.held, h.received, h.taken, h.processed = nil, to, to, to
+	in.interrupt(h, true)
+	in.startAt(h, position{offset, noEpoch})
 	if in.connected {
 		h.seeks++
-		in.send(&pb.ConsumeRequest{Seek: h.at(to)})
+		in.send(&pb.ConsumeRequest{Seek: h.at(h.taken)})
 	}
 }
 
+// leave commits the finished records. Handlers that still run commit nothing afterwards.
 func (in *inbox) leave() {
-	in.finish()
-	in.leaving = true
+	for _, l := range in.loans {
+		in.report(l)
+	}
+	for _, h := range in.circle {
+		in.warnIfUncommitted(h)
+		in.interrupt(h, true)
+	}
 	in.send(&pb.ConsumeRequest{Leave: true})
+	in.leaving = true
+}
+
+// onLeft notes that the broker has confirmed all commits by ending the stream.
+func (in *inbox) onLeft() {
+	in.live = true // a reader still takes its buffered records
+	for _, h := range in.circle {
+		if h.processed.isAfter(h.stored) {
+			h.stored = h.processed
+		}
+	}
 }

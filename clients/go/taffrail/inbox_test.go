@@ -5,18 +5,22 @@ package taffrail
 import (
 	"slices"
 	"testing"
+	"time"
 
 	pb "taffrail.io/api/taffrail/v1"
 )
+
+var t0 = time.Unix(1, 0)
 
 func at(offset int64) []*pb.GroupPosition {
 	return []*pb.GroupPosition{{Topic: "t", Grant: 1, Position: &pb.Position{Offset: offset}}}
 }
 
 func assignedInbox() *inbox {
-	in := &inbox{terms: &pb.ConsumeOpen{Membership: &pb.Membership{}}, autoCommit: true, holdings: map[TopicPartition]*holding{}}
+	in := newInbox(&pb.ConsumeOpen{Membership: &pb.Membership{}}, true, 0)
 	in.connect()
 	in.change(&pb.AssignmentChanges{Assigned: at(0)})
+	markAnnounced(in.circle, true)
 	return in
 }
 
@@ -25,18 +29,18 @@ func (in *inbox) deliver(from, to int64) {
 	for offset := from; offset < to; offset++ {
 		records.entries = append(records.entries, entry{offset: offset})
 	}
-	in.onResponse(&pb.ConsumeResponse{Next: at(to)[0]}, records)
+	in.onResponse(&pb.ConsumeResponse{Next: at(to)[0]}, records, t0)
 }
 
 func (in *inbox) expectOffsets(t *testing.T, want ...int64) {
 	t.Helper()
 	var got []int64
-	for c := in.take(); c != nil; c = in.take() {
-		for _, record := range c.entries {
+	for c := in.take(t0, 1000); c != nil; c = in.take(t0, 1000) {
+		for _, record := range c.chunks[0].entries {
 			got = append(got, record.offset)
 			c.done.Add(1)
 		}
-		in.finish()
+		in.settleAll()
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("got offsets %v, want %v", got, want)
@@ -46,9 +50,9 @@ func (in *inbox) expectOffsets(t *testing.T, want ...int64) {
 func TestTheRestOfAResponseThatWasReturnedBetweenTwoStreamsComesOnce(t *testing.T) {
 	in := assignedInbox()
 	in.deliver(0, 3)
-	in.take().done.Store(1)
+	in.take(t0, 1000).done.Store(1)
 	in.disconnect()
-	in.finish()
+	in.settleAll()
 	in.connect()
 	in.deliver(1, 2)
 	in.deliver(2, 3)
@@ -59,7 +63,7 @@ func TestRecordsInFlightDuringASeekAreDropped(t *testing.T) {
 	in := assignedInbox()
 	in.seek(in.find(at(0)[0]), 7)
 	in.deliver(8, 10)
-	in.onResponse(&pb.ConsumeResponse{Sought: at(7)}, delivery{})
+	in.onResponse(&pb.ConsumeResponse{Sought: at(7)}, delivery{}, t0)
 	in.deliver(7, 9)
 	in.expectOffsets(t, 7, 8)
 }
@@ -67,14 +71,77 @@ func TestRecordsInFlightDuringASeekAreDropped(t *testing.T) {
 func TestAReleaseIsRepeatedUntilItIsStored(t *testing.T) {
 	in := assignedInbox()
 	in.deliver(0, 2)
-	in.take().done.Store(1)
+	in.take(t0, 1000).done.Store(1)
 	in.change(&pb.AssignmentChanges{Revoked: at(0)})
-	in.finish()
+	in.settleAll()
 	in.connect()
 	if released := in.requests[0].Released; len(released) != 1 || released[0].Position.Offset != 1 {
 		t.Errorf("released %v", released)
 	}
-	if in.onResponse(&pb.ConsumeResponse{Committed: at(1)}, delivery{}); len(in.holdings) > 0 {
+	if in.onResponse(&pb.ConsumeResponse{Committed: at(1)}, delivery{}, t0); len(in.holdings) > 0 {
 		t.Error("the partition is kept")
 	}
+}
+
+func TestAfterALossTheOldHandlerCommitsNothingAndTheNewGrantWaitsForIt(t *testing.T) {
+	in, again := assignedInbox(), at(0)
+	in.deliver(0, 2)
+	old := in.take(t0, 2)
+	again[0].Grant++
+	in.change(&pb.AssignmentChanges{Lost: at(0), Assigned: again})
+	markAnnounced(in.circle, true)
+	expectEqual(t, in.mayLend(in.circle[0], t0), false)
+
+	in.requests = nil
+	old.done.Store(2)
+	in.settle(old)
+	expectEqual(t, in.requests, nil)
+	expectEqual(t, in.mayLend(in.circle[0], t0), true)
+}
+
+// filledInbox has a partition for each count, with so many records.
+func filledInbox(recordBytes int, counts ...int) *inbox {
+	in := newInbox(&pb.ConsumeOpen{}, true, 0)
+	for i, count := range counts {
+		in.assign(&pb.GroupPosition{Partition: int32(i)})
+		in.circle[i].queue.push(&chunk{delivery: delivery{entries: make([]entry, count)}, arrived: t0, recordBytes: recordBytes})
+	}
+	markAnnounced(in.circle, true)
+	in.live = true
+	return in
+}
+
+func (in *inbox) stoppedAt(now time.Time) (stopped []bool) {
+	in.regulate(now)
+	for _, h := range in.circle {
+		stopped = append(stopped, h.stopped)
+	}
+	return stopped
+}
+
+func TestPartitionsGetEqualSharesOfAList(t *testing.T) {
+	for recordBytes, want := range map[int][]int{1: {49, 2, 49}, 1 << 20: {15, 2, 15}} {
+		shares := make([]int, 3)
+		for _, l := range filledInbox(recordBytes, 1000, 2, 60).takeShares(t0, 100) {
+			shares[l.holding.Partition] = l.count
+		}
+		expectEqual(t, shares, want)
+	}
+}
+
+func TestABacklogIsPausedAfterATurnUntilItRunsLow(t *testing.T) {
+	in := filledInbox(1, 100, 0)
+	expectEqual(t, in.stoppedAt(t0), []bool{false, false})
+	for _, want := range []bool{true, false} {
+		in.take(t0, 100).done.Store(40)
+		in.settleAll()
+		expectEqual(t, in.stoppedAt(t0.Add(turn)), []bool{want, false})
+	}
+}
+
+func TestAFullBufferPausesAllUnlessOneStuckPartitionFillsIt(t *testing.T) {
+	in := filledInbox(maxBufferedBytes, 1, 0)
+	expectEqual(t, in.stoppedAt(t0), []bool{true, true})
+	in.circle[0].retrying = 1
+	expectEqual(t, in.stoppedAt(t0), []bool{true, false})
 }

@@ -3,10 +3,14 @@
 package taffrail
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
 	"time"
+	"unicode/utf8"
+
+	"google.golang.org/grpc/codes"
 
 	pb "taffrail.io/api/taffrail/v1"
 )
@@ -14,11 +18,12 @@ import (
 // Compression is the codec of the batches that a client sends.
 type Compression int32
 
-// Codecs that a client can write. It reads all that a topic can hold.
+// Codecs of batches.
 const (
 	NoCompression = Compression(pb.Compression_COMPRESSION_NONE)
 	Gzip          = Compression(pb.Compression_COMPRESSION_GZIP)
 	Snappy        = Compression(pb.Compression_COMPRESSION_SNAPPY)
+	LZ4           = Compression(pb.Compression_COMPRESSION_LZ4)
 	Zstd          = Compression(pb.Compression_COMPRESSION_ZSTD)
 )
 
@@ -31,7 +36,20 @@ type Credentials struct {
 	TokenFile string // a bearer token
 }
 
+// checks keeps the first mistake in a list of options.
+type checks struct{ err error }
+
+func (c *checks) require(holds bool, message string) {
+	if !holds && c.err == nil {
+		c.err = errors.New(message)
+	}
+}
+
 type settings struct {
+	checks
+	clientID        string
+	lazy            bool
+	secrets         secrets
 	profile         string
 	credentials     Credentials
 	compression     Compression
@@ -77,8 +95,16 @@ func WithConnectTimeout(d time.Duration) Option { return func(s *settings) { s.c
 // WithLogger receives warnings, such as skipped records. Default: [slog.Default].
 func WithLogger(logger *slog.Logger) Option { return func(s *settings) { s.logger = logger } }
 
+// WithClientID labels the client's members in the description of a group. Default: "taffrail-go".
+func WithClientID(id string) Option { return func(s *settings) { s.clientID = id } }
+
+// WithoutWaiting makes [Connect] return at once. Until a broker answers, records are buffered and
+// consumers wait.
+func WithoutWaiting() Option { return func(s *settings) { s.lazy = true } }
+
 func newSettings(options []Option) (settings, error) {
 	s := settings{
+		clientID:        "taffrail-go",
 		compression:     NoCompression,
 		batchBytes:      64 << 10,
 		bufferBytes:     32 << 20,
@@ -89,8 +115,12 @@ func newSettings(options []Option) (settings, error) {
 		logger:          slog.Default(),
 	}
 	for _, option := range options {
-		option(&s)
+		if s.require(option != nil, "an option must not be nil"); option != nil {
+			option(&s)
+		}
 	}
+	s.require(s.logger != nil, "WithLogger needs a logger")
+	s.require(isName(s.clientID), "WithClientID needs a text in UTF-8")
 	if _, known := codecs[s.compression]; !known && s.compression != NoCompression {
 		return s, fmt.Errorf("there is no compression %d", s.compression)
 	}
@@ -98,7 +128,7 @@ func newSettings(options []Option) (settings, error) {
 		min(s.deliveryTimeout, s.requestTimeout, s.connectTimeout) <= 0 {
 		return s, errors.New("sizes and timeouts must be positive")
 	}
-	return s, nil
+	return s, s.err
 }
 
 // Start is a position in each partition. Its zero value is the earliest record.
@@ -143,9 +173,39 @@ type ReadOptions struct {
 }
 
 type memberSettings struct {
+	checks
+	listener   listener
 	membership *pb.Membership
 	manual     bool
 	retry      *Retry
+}
+
+func newMemberSettings(m *pb.Membership, options []ConsumerOption) memberSettings {
+	s := memberSettings{membership: m}
+	for _, option := range options {
+		if s.require(option != nil, "an option must not be nil"); option != nil {
+			option(&s)
+		}
+	}
+	s.require(isName(m.GroupId), "the group needs a name in UTF-8")
+	s.require(len(m.Topics) > 0, "a consumer needs at least one topic")
+	for _, topic := range m.Topics {
+		s.require(isName(topic), "each topic needs a name in UTF-8")
+	}
+	s.require(utf8.ValidString(m.MemberId), "the id of a member must be UTF-8")
+	s.require(m.RejoinTimeoutMs >= 0 && m.ReleaseTimeoutMs >= 0, "timeouts must not be negative")
+	s.require(m.GetStart().GetPosition() == nil, "a group cannot start AtOffset; return offsets from OnAssigned")
+	if s.err != nil {
+		s.err = newError(codes.InvalidArgument, "", "%v", s.err)
+	}
+	return s
+}
+
+// isName refuses invalid UTF-8, because gRPC reports that as an error which looks like a passing one.
+func isName(name string) bool { return name != "" && utf8.ValidString(name) }
+
+func (s *memberSettings) releaseTimeout() time.Duration {
+	return cmp.Or(time.Duration(s.membership.GetReleaseTimeoutMs())*time.Millisecond, time.Minute)
 }
 
 // A ConsumerOption changes a setting of a group's member.
@@ -156,7 +216,9 @@ func StartAt(start Start) ConsumerOption {
 	return func(s *memberSettings) { s.membership.Start = start.proto() }
 }
 
-// ManualCommit commits records only in [Consumer.Commit].
+// ManualCommit commits records only in [Consumer.Commit] and [Consumer.CommitRecord]. If the loop ends
+// by its context or by [ErrStop] with uncommitted records, the member stays for a last commit: until
+// all is committed, [Consumer.Close], the client's next member of the group, or the [ReleaseTimeout].
 func ManualCommit() ConsumerOption { return func(s *memberSettings) { s.manual = true } }
 
 // StaticMember names the member, so that it keeps its partitions if it returns within rejoin.
@@ -171,7 +233,7 @@ func ReleaseTimeout(d time.Duration) ConsumerOption {
 	return func(s *memberSettings) { s.membership.ReleaseTimeoutMs = milliseconds(d) }
 }
 
-// Retrying repeats a record whose handler fails, and then continues with the next record.
+// Retrying chooses what happens to a record whose handler fails. Other partitions continue meanwhile.
 func Retrying(retry Retry) ConsumerOption { return func(s *memberSettings) { s.retry = &retry } }
 
-func milliseconds(d time.Duration) int32 { return int32(min(d.Milliseconds(), 1<<31-1)) }
+func milliseconds(d time.Duration) int32 { return int32(max(-1, min(d.Milliseconds(), 1<<31-1))) }

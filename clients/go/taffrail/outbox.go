@@ -18,6 +18,7 @@ const (
 	batchHeaderBytes = 94
 	maxInFlight      = 32               // a broker remembers the offsets of so many batches
 	stallTimeout     = 15 * time.Second // an open slot gets a response at least every 10 s
+	fillTime         = time.Second      // after it a batch takes no more records, because they expire together
 	unnumbered       = -1
 )
 
@@ -29,19 +30,21 @@ type identity struct {
 
 // batch holds records for one partition. It takes more of them until it is sealed.
 type batch struct {
-	place          Stored // of the first record
-	created        time.Time
-	baseMs, maxMs  int64
-	count, size    int
-	sealed         bool
-	awaited        bool
-	unobserved     bool // no caller learns the result of one of its records
-	expectedOffset *int64
-	sequence       int32
-	maybeStored    bool
-	callbacks      []callback
-	err            *Error
-	done           chan struct{}
+	place             Stored    // of the first record
+	created, youngest time.Time // when its first and its last record were added
+	baseMs, maxMs     int64
+	count, size       int
+	sealed            bool
+	awaited           bool
+	unobserved        bool // no caller learns the result of one of its records
+	expectedOffset    *int64
+	sequence          int32
+	maybeStored       bool
+	callbacks         []callback
+	callsApplication  bool
+	trace             traceHeader
+	err               *Error
+	done              chan struct{}
 
 	records     []byte
 	compression Compression
@@ -105,6 +108,7 @@ func (s step) complete(codec Compression) *pb.ProduceRequest {
 	if b := s.batch; b != nil {
 		b.compressing.Do(func() { b.compression, b.records = compress(b.records, codec) })
 		s.request.ExpectedBaseOffset = b.expectedOffset
+		s.request.Traceparent, s.request.Tracestate = b.trace.parent, b.trace.state
 		s.request.Batches = []*pb.RecordBatch{{
 			Compression:     pb.Compression(b.compression),
 			Records:         b.records,
@@ -125,7 +129,6 @@ func (s step) complete(codec Compression) *pb.ProduceRequest {
 type outbox struct {
 	settings   settings
 	topics     map[string]*topic
-	buffered   int
 	identity   identity
 	needsEpoch bool
 	active     map[*writer]bool // writers with batches
@@ -167,14 +170,14 @@ func (o *outbox) add(t *topic, r *Record, size int, now time.Time) *batch {
 		}
 		partition = t.keyless()
 	} else if !r.Pinned {
-		partition = int32(murmur2(r.Key)&0x7fffffff) % t.partitions
+		partition = t.partitionOf(r.Key)
 	}
 	w := o.writer(t, partition)
 	var b *batch
 	if len(w.queue) > 0 {
 		b = w.queue[len(w.queue)-1]
 	}
-	if b == nil || b.sealed || b.size+size > limit {
+	if b == nil || b.sealed || b.size+size > limit || now.Sub(b.created) >= max(fillTime, o.settings.linger) {
 		b = o.openBatch(w, now)
 	}
 	if isKeyless {
@@ -184,6 +187,25 @@ func (o *outbox) add(t *topic, r *Record, size int, now time.Time) *batch {
 	w.lastBytes = max(w.lastBytes/2, len(b.records))
 	return b
 }
+
+// addWhole adds records as a batch of their own.
+func (o *outbox) addWhole(t *topic, s *submission, records []Record, now time.Time) *batch {
+	partition := s.partition
+	if !s.pinned {
+		partition = t.partitionOf(records[0].Key)
+	}
+	b := o.openBatch(o.writer(t, partition), now)
+	for i := range records {
+		o.append(b, &records[i], 0, now)
+	}
+	if packed := s.zstd; packed != nil {
+		b.compressing.Do(func() { b.compression, b.records = Zstd, packed })
+	}
+	b.size, b.sealed, b.expectedOffset = s.size, true, s.expected
+	return b
+}
+
+func (t *topic) partitionOf(key []byte) int32 { return int32(murmur2(key)&0x7fffffff) % t.partitions }
 
 // keyless fills one batch, and then moves to the next partition that works (KIP-480).
 func (t *topic) keyless() int32 {
@@ -224,7 +246,7 @@ func (o *outbox) openBatch(w *writer, now time.Time) *batch {
 }
 
 func (o *outbox) append(b *batch, r *Record, size int, now time.Time) {
-	if !r.Timestamp.IsZero() {
+	if b.youngest = now; !r.Timestamp.IsZero() {
 		now = r.Timestamp
 	}
 	timeMs := now.UnixMilli()
@@ -235,7 +257,6 @@ func (o *outbox) append(b *batch, r *Record, size int, now time.Time) {
 	b.maxMs = max(b.maxMs, timeMs)
 	b.count++
 	b.size += size
-	o.buffered += size
 }
 
 func (o *outbox) identify(id identity) {
@@ -287,6 +308,9 @@ func (o *outbox) appendReady(steps []step, w *writer, now time.Time) []step {
 		lingered := b.awaited || now.Sub(b.created) >= o.settings.linger
 		if !b.sealed && (w.sent > 0 || !lingered) {
 			break
+		}
+		if w.sent > 0 && !b.maybeStored && o.isOverdue(w.queue[0], now) {
+			break // the oldest batch would have to wait for this one's timeout too
 		}
 		b.sealed = true
 		if b.sequence == unnumbered {
@@ -360,7 +384,7 @@ func (o *outbox) expire(now time.Time) bool {
 	stalled := len(o.slots) > 0 && len(o.active) > 0 && now.Sub(o.heard) > stallTimeout
 	for w := range o.active {
 		stalled = stalled || (w.failures > 0 && now.Sub(w.failingSince) > stallTimeout)
-		for len(w.queue) > 0 && now.Sub(w.queue[0].created) > o.settings.deliveryTimeout {
+		for len(w.queue) > 0 && o.isOverdue(w.lastToFail(), now) {
 			if w.sent > 0 {
 				o.detach(w, true)
 			}
@@ -373,6 +397,19 @@ func (o *outbox) expire(now time.Time) bool {
 		}
 	}
 	return stalled || o.needsEpoch
+}
+
+func (o *outbox) isOverdue(b *batch, now time.Time) bool {
+	return now.Sub(b.youngest) > o.settings.deliveryTimeout
+}
+
+// lastToFail returns the youngest batch that would fail with the oldest, because both may be stored.
+func (w *writer) lastToFail() *batch {
+	last := max(w.sent-1, 0)
+	for last+1 < len(w.queue) && w.queue[last+1].maybeStored {
+		last++
+	}
+	return w.queue[last]
 }
 
 func (o *outbox) detach(w *writer, maybeStored bool) {

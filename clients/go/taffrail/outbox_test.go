@@ -89,3 +89,35 @@ func TestAForgottenProducerDoesNotRepeatWhatMayBeStored(t *testing.T) {
 		t.Errorf("the first batch ended with %v", doubtful.err)
 	}
 }
+
+func TestARecordFailsSoonAfterItsOwnTimeout(t *testing.T) {
+	s := newScript(t, 0)
+	added := map[*batch][]time.Time{}
+	s.onDone = func(b *batch) {
+		for _, at := range added[b] {
+			if late := s.now.Sub(at) - s.settings.deliveryTimeout; late < 0 || late > 2*fillTime {
+				t.Fatalf("a record failed %v after its timeout", late)
+			}
+		}
+		delete(added, b)
+	}
+	for range 1250 {
+		b := s.add(s.topics["t"], &Record{}, 30, s.now)
+		added[b], s.now = append(added[b], s.now), s.now.Add(100*time.Millisecond)
+		s.expire(s.now)
+	}
+	expectEqual(t, len(added), 120)
+}
+
+func TestAnOldBatchDoesNotFailAYoungOneThatMayBeStored(t *testing.T) {
+	s := newScript(t, 0)
+	old := s.addBatch(1)
+	s.now = s.now.Add(time.Minute)
+	young := s.addBatch(1)
+	s.expectSent(0, 0, 0, 1)
+	s.onStreamEnd(newError(codes.Unavailable, "", "reset"))
+	s.expire(s.now.Add(90 * time.Second))
+	expectEqual(t, young.err, nil)
+	s.expire(s.now.Add(2 * time.Minute))
+	expectEqual(t, old.err.MaybeStored && young.err.MaybeStored, true)
+}

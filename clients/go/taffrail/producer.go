@@ -5,33 +5,40 @@ package taffrail
 import (
 	"cmp"
 	"context"
-	"errors"
+	"fmt"
+	"log/slog"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
 	pb "taffrail.io/api/taffrail/v1"
 )
 
-// freshness is the age of a topic's description up to which it may refuse a record.
-const freshness = time.Second
-
 // producer sends an outbox on one Produce stream. One goroutine opens streams and reads their
 // responses, one writes the requests, and one enforces the time limits and runs the callbacks.
 type producer struct {
 	connection *connection
+	logger     *slog.Logger
+	tracer     trace.Tracer // nil without OpenTelemetry
+	health     health
+	failureLog tally
 	running    sync.WaitGroup
+	reporters  goroutines
+	calling    atomic.Bool // a callback of the application runs
 
 	mu         sync.Mutex
 	outbox     *outbox
 	work       signal
-	room       signal
+	occupied   int             // bytes of the buffer
+	line       []chan struct{} // callers that wait for room
 	finishing  signal
 	finished   []*batch        // their callbacks have not run yet
 	pending    map[*batch]bool // until they have
@@ -39,181 +46,62 @@ type producer struct {
 	unobserved *Error // first failure since the last flush that no caller has learnt of
 	endStream  context.CancelFunc
 	refusing   bool
-}
-
-type lookup struct {
-	done chan struct{}
-	err  error
+	stats      ClientStats
+	watched    bool // the application reads the statistics
 }
 
 func startProducer(c *connection, s settings) *producer {
-	p := &producer{connection: c, pending: map[*batch]bool{}, lookups: map[string]*lookup{}}
-	p.outbox = newOutbox(s, func(b *batch) {
-		p.finished = append(p.finished, b)
-		p.finishing.notify()
-	})
+	p := &producer{
+		connection: c, logger: s.logger, tracer: globalTracer(), health: health{logger: s.logger, who: "producer"},
+		pending: map[*batch]bool{}, lookups: map[string]*lookup{},
+	}
+	p.outbox = newOutbox(s, p.onDone)
 	p.running.Go(p.keepStreaming)
 	p.running.Go(p.keepTime)
+	p.running.Go(p.keepProbing)
 	return p
 }
 
-// send buffers a record. With awaited, the caller takes the result from the batch.
-func (p *producer) send(ctx context.Context, name string, r *Record, awaited bool, call func(Stored, error)) (*batch, int, error) {
-	size, err := r.size()
-	if err != nil {
-		return nil, 0, err
+func (p *producer) onDone(b *batch) {
+	if p.countBuffered(-b.count, -b.size); b.err == nil {
+		p.stats.Sent += int64(b.count)
+	} else {
+		p.stats.Failed += int64(b.count)
 	}
-	t, err := p.admit(ctx, name, size, r)
-	if err != nil {
-		return nil, 0, err
-	}
-	defer p.mu.Unlock()
-	b := p.outbox.add(t, r, size, time.Now())
-	if call != nil {
-		b.callbacks = append(b.callbacks, callback{b.count - 1, call})
-	}
-	if b.count == 1 || (awaited && !b.awaited) {
-		p.pending[b] = true
-		p.work.notify()
-	}
-	b.awaited = b.awaited || awaited
-	b.unobserved = b.unobserved || (call == nil && !awaited)
-	return b, b.count - 1, nil
+	p.finished = append(p.finished, b)
+	p.finishing.notify()
 }
 
-// sendAll buffers records as a batch of their own, which is stored as a whole or not at all.
-func (p *producer) sendAll(ctx context.Context, name string, partition int32, expected *int64, records []Record) (*batch, error) {
-	if len(records) == 0 || (expected != nil && *expected < 0) {
-		return nil, errors.New("taffrail: an append needs at least one record, and no negative offset")
-	}
-	total, sizes := 0, make([]int, len(records))
-	for i := range records {
-		size, err := records[i].size()
-		if err != nil {
-			return nil, err
-		}
-		total, sizes[i] = total+size, size
-	}
-	t, err := p.admit(ctx, name, total, &Record{Partition: partition, Pinned: true})
-	if err != nil {
-		return nil, err
-	}
-	defer p.mu.Unlock()
-	now := time.Now()
-	b := p.outbox.openBatch(p.outbox.writer(t, partition), now)
-	for i := range records {
-		p.outbox.append(b, &records[i], sizes[i], now)
-	}
-	b.sealed, b.expectedOffset, p.pending[b] = true, expected, true
-	p.work.notify()
-	return b, nil
-}
-
-// admit waits for the topic's description and for room. On success, it returns with the lock held.
-func (p *producer) admit(ctx context.Context, name string, size int, r *Record) (*topic, error) {
-	for ctx.Err() == nil {
-		p.mu.Lock()
-		t := p.outbox.topics[name]
-		refusal := t.refusal(size, r)
-		switch known := t != nil && !t.gone; {
-		case p.refusing:
-			p.mu.Unlock()
-			return nil, errClosed()
-		case known && refusal == nil:
-			if buffered := p.outbox.buffered; buffered == 0 || buffered+size <= p.outbox.settings.bufferBytes {
-				return t, nil
-			}
-			room := p.room.wait()
-			p.mu.Unlock()
-			await(ctx, room, time.Hour)
-		case known && time.Since(t.described) < freshness:
-			p.mu.Unlock()
-			return nil, refusal
-		default:
-			search := p.lookUp(name)
-			p.mu.Unlock()
-			select {
-			case <-search.done:
-				if search.err != nil {
-					return nil, search.err
-				}
-			case <-ctx.Done():
-			}
-		}
-	}
-	return nil, fromContext(ctx, false)
-}
-
-func (t *topic) refusal(size int, r *Record) *Error {
-	switch {
-	case t == nil:
-	case size > t.maxBytes:
-		limit := t.maxBytes + batchHeaderBytes
-		err := newError(codes.InvalidArgument, "BATCH_TOO_LARGE",
-			"%d bytes do not fit into a batch of topic %s, which has %d", size, t.name, limit)
-		err.Metadata = map[string]string{"limit": strconv.Itoa(limit)}
-		return err
-	case r.Pinned && (r.Partition < 0 || r.Partition >= t.partitions):
-		return newError(codes.NotFound, "UNKNOWN_TOPIC", "topic %s has no partition %d", t.name, r.Partition)
-	}
-	return nil
-}
-
-// lookUp describes a topic once for all callers that wait for it.
-func (p *producer) lookUp(name string) *lookup {
-	if p.lookups[name] == nil {
-		search := &lookup{done: make(chan struct{})}
-		p.lookups[name] = search
-		p.running.Go(func() {
-			defer close(search.done)
-			request := &pb.DescribeTopicRequest{Topic: name, PageSize: 1}
-			found, err := invoke(context.Background(), p.connection, false, pb.NewAdminServiceClient, pb.AdminServiceClient.DescribeTopic, request)
-			p.mu.Lock()
-			defer p.mu.Unlock()
-			delete(p.lookups, name)
-			if search.err = err; err == nil {
-				search.err = p.learn(found.GetTopic())
-			}
-		})
-	}
-	return p.lookups[name]
-}
-
-func (p *producer) learn(t *pb.TopicDescription) error {
-	for _, config := range t.GetConfigs() {
-		if config.GetName() == "max.message.bytes" && t.GetPartitioner() == pb.Partitioner_PARTITIONER_MURMUR2 {
-			limit, err := strconv.Atoi(config.GetValue())
-			p.outbox.learn(t.GetTopic(), t.GetTopicId(), t.GetPartitionCount(), limit, time.Now())
-			return err
-		}
-	}
-	return newError(codes.Unimplemented, "", "topic %s has a partitioner that is newer than this package", t.GetTopic())
-}
-
-func (b *batch) wait(ctx context.Context, index int) (Stored, error) {
-	select {
-	case <-b.done:
-		return b.result(index)
-	case <-ctx.Done():
-		return Stored{}, fromContext(ctx, true)
-	}
-}
+func (p *producer) isInCallback() bool { return p.calling.Load() && p.reporters.hasCaller() }
 
 func (p *producer) flush(ctx context.Context) error {
-	p.mu.Lock()
-	batches := make([]*batch, 0, len(p.pending))
-	for b := range p.pending {
-		b.awaited, batches = true, append(batches, b)
+	batches, parked := p.hurry()
+	if len(parked) > 0 && awaitAll(ctx, parked) {
+		batches, _ = p.hurry()
 	}
-	p.work.notify()
-	p.mu.Unlock()
-	for _, b := range batches {
-		select {
-		case <-b.done:
-		case <-ctx.Done():
-			return fromContext(ctx, true)
+	if !awaitAll(ctx, parked) || !awaitAll(ctx, batches) {
+		return fromContext(ctx, true)
+	}
+	return p.takeUnobserved()
+}
+
+// hurry ends the lingering. It returns the ends of all batches, and of all waits for a topic.
+func (p *producer) hurry() (batches, parked []chan struct{}) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for b := range p.pending {
+		b.awaited, batches = true, append(batches, b.done)
+	}
+	for _, search := range p.lookups {
+		for _, waiting := range search.parked {
+			parked = append(parked, waiting.left)
 		}
 	}
+	p.work.notify()
+	return batches, parked
+}
+
+func (p *producer) takeUnobserved() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	err := p.unobserved
@@ -227,7 +115,7 @@ func (p *producer) refuseRecords() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refusing = true
-	p.room.notify()
+	p.wakeLine()
 }
 
 // stop fails the remaining records. The connection must be closed.
@@ -236,10 +124,15 @@ func (p *producer) stop() {
 	p.mu.Lock()
 	p.outbox.onStreamEnd(errClosed())
 	p.mu.Unlock()
+	p.reporters.enter()
+	defer p.reporters.exit()
 	p.report()
+	p.failureLog.flush()
 }
 
 func (p *producer) keepTime() {
+	p.reporters.enter()
+	defer p.reporters.exit()
 	life := p.connection.life
 	for checked := time.Now(); life.Err() == nil; {
 		p.mu.Lock()
@@ -247,6 +140,7 @@ func (p *producer) keepTime() {
 			if checked = time.Now(); p.outbox.expire(checked) && p.endStream != nil {
 				p.endStream()
 			}
+			p.expireParked(checked)
 			p.work.notify()
 		}
 		finishing := p.finishing.wait()
@@ -264,20 +158,80 @@ func (p *producer) report() {
 	p.finished = nil
 	p.mu.Unlock()
 	for _, b := range batches {
-		for _, each := range b.callbacks {
-			each.call(b.result(each.index))
+		if b.err != nil {
+			p.logDrop(b)
 		}
+		p.calling.Store(b.callsApplication)
+		for len(b.callbacks) > 0 {
+			p.runCallbacks(b)
+		}
+		b.callbacks = nil
+		p.calling.Store(false)
 		p.mu.Lock()
 		if b.err != nil && b.unobserved {
 			first := cmp.Or(p.unobserved, b.err)
 			p.unobserved = first.withOutcome(first.MaybeStored || b.err.MaybeStored)
 		}
-		p.outbox.buffered -= b.size
+		p.occupied -= b.size
 		delete(p.pending, b)
-		p.room.notify()
+		p.wakeLine()
 		p.mu.Unlock()
 		close(b.done)
 	}
+}
+
+// runCallbacks returns early after one that panics.
+func (p *producer) runCallbacks(b *batch) {
+	defer func() {
+		if cause := recover(); cause != nil {
+			stack := string(debug.Stack())
+			p.failureLog.add("panic", 1, func(count int) {
+				p.logger.Error("taffrail: a delivery callback panicked", "count", count, "panic", cause, "stack", stack)
+			})
+		}
+	}()
+	for len(b.callbacks) > 0 {
+		next := b.callbacks[0]
+		b.callbacks = b.callbacks[1:]
+		next.call(b.result(next.index))
+	}
+}
+
+func (p *producer) logDrop(b *batch) {
+	topic, err := b.place.Topic, b.err
+	if err.Reason == "OFFSET_MISMATCH" { // an ordinary answer to a conditional append
+		return
+	}
+	p.health.note(err)
+	p.failureLog.add(fmt.Sprint(topic, " ", err.Reason, err.MaybeStored), b.count, func(count int) {
+		p.logger.Error(fmt.Sprintf("taffrail: dropped %d records", count), "topic", topic, "maybe_stored", err.MaybeStored, "error", err)
+	})
+}
+
+// keepProbing finds the start and the end of an outage while no stream would show them.
+func (p *producer) keepProbing() {
+	life := p.connection.life
+	for probed := time.Now(); life.Err() == nil; sleep(life, time.Second) {
+		p.mu.Lock()
+		isIdle, watched := len(p.outbox.active) == 0, p.watched
+		p.mu.Unlock()
+		isInDoubt := p.health.isFailing() || !p.connection.hasAnswered()
+		if isIdle && (isInDoubt || (watched && time.Since(probed) >= refreshInterval)) {
+			probed = time.Now()
+			p.probe()
+		}
+	}
+}
+
+func (p *producer) probe() {
+	var err *Error
+	for range p.connection.addresses {
+		if err = p.connection.use(p.connection.life, p.connection.hello); err == nil {
+			p.health.answered()
+			return
+		}
+	}
+	p.health.failed(err, time.Now())
 }
 
 func (p *producer) keepStreaming() {
@@ -297,6 +251,7 @@ func (p *producer) keepStreaming() {
 		p.endStream = nil
 		p.outbox.onStreamEnd(err)
 		p.mu.Unlock()
+		p.health.failed(err, time.Now())
 		failures++
 		sleep(life, err.backoff(failures))
 	}
@@ -325,6 +280,7 @@ func (p *producer) produce(ctx context.Context, stub pb.LogServiceClient, heard 
 			return err
 		}
 		heard()
+		p.health.answered()
 		p.mu.Lock()
 		p.outbox.onResponse(response, time.Now())
 		p.work.notify()

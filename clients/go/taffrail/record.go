@@ -3,8 +3,10 @@
 package taffrail
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"time"
 	"unicode/utf8"
 
@@ -19,7 +21,8 @@ type Record struct {
 	// Timestamp is the producer's time. If it is zero, sending uses the present.
 	Timestamp time.Time
 	Partition int32
-	// Pinned sends the record to Partition. Otherwise the key chooses the partition.
+	// Pinned sends the record to Partition. Otherwise the key chooses the partition, and Partition
+	// must be 0 unless the record was read.
 	Pinned bool
 
 	// Only records that were read have the remaining fields.
@@ -27,6 +30,27 @@ type Record struct {
 	Topic       string
 	Offset      int64
 	AppendTime  time.Time
+	// Receipt is an opaque number by which [Consumer.CommitRecord] recognises this delivery.
+	Receipt uint64 `json:"-"`
+}
+
+// namesPartition is false for a record that was read and is forwarded as it is.
+func (r *Record) namesPartition() bool { return r.Pinned || (r.Partition != 0 && r.Topic == "") }
+
+func (r *Record) checkPartition() error {
+	if !r.Pinned && r.namesPartition() {
+		return fmt.Errorf("taffrail: the record has Partition %d, which needs Pinned: true", r.Partition)
+	}
+	return nil
+}
+
+// clone copies the fields that are sent, with their bytes.
+func (r *Record) clone() Record {
+	copied := Record{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value), Timestamp: r.Timestamp, Partition: r.Partition, Pinned: r.Pinned}
+	for _, header := range r.Headers {
+		copied.Headers = append(copied.Headers, Header{header.Key, bytes.Clone(header.Value)})
+	}
+	return copied
 }
 
 // Header is a name and a value that are stored with a record. Names may repeat.

@@ -10,78 +10,146 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
-const (
-	maxBackoff    = 30 * time.Second
-	maxErrorBytes = 1000
-)
+const maxErrorBytes = 1000
 
-// Retry says what happens to a record whose handler fails.
-type Retry struct {
-	Attempts int           // in all; 0 means 3
-	Backoff  time.Duration // before the second attempt, and doubled for each further one; 0 means 1 s
-	// DeadLetter is the topic that stores the record after its last attempt. Without one, the
-	// record is logged and skipped.
-	DeadLetter string
+// failures carries out a consumer's policy for handlers that fail. Thread-safe.
+type failures struct {
+	consumer *Consumer
+	policy   Retry
+	patient  bool // a dead letter waits through an outage of any length
 }
 
-// errInterrupted leaves a record unfinished, because its partition was paused or must move.
-var errInterrupted = errors.New("taffrail: interrupted")
-
-// checkRetry fails before the first record if the last attempt could not be handled.
-func (c *Consumer) checkRetry(ctx context.Context) error {
-	switch {
-	case c.retry.Attempts < 0 || c.retry.Backoff < 0:
-		return errors.New("taffrail: attempts and backoff must not be negative")
-	case slices.Contains(c.topics, c.retry.DeadLetter):
-		return fmt.Errorf("taffrail: the dead letters in %s would be consumed again", c.retry.DeadLetter)
-	case c.retry.DeadLetter == "":
-		return nil
-	}
-	_, err := c.client.producer.admit(ctx, c.retry.DeadLetter, 0, &Record{})
-	if err == nil {
-		c.client.producer.mu.Unlock()
-	}
-	return err
+// outcome is the state of a record after an attempt.
+type outcome struct {
+	done     bool
+	delay    time.Duration // until the next attempt
+	failures int
+	err      error // ends the loop
 }
 
-// repeat handles a record whose first attempt has failed. It returns nil if the record is done.
-func (c *Consumer) repeat(ctx context.Context, current *chunk, index int, handle Handler, err error) error {
-	attempts, backoff := cmp.Or(c.retry.Attempts, 3), cmp.Or(c.retry.Backoff, time.Second)
-	for attempt := 1; ; attempt++ {
-		if err == nil || errors.Is(err, ErrStop) || ctx.Err() != nil {
-			return err
-		}
-		var record Record // read again, because the handler may have changed it
-		if err := current.read(index, &record); err != nil {
-			return err
-		}
-		if attempt == attempts {
-			return c.giveUp(ctx, &record, attempts, err)
-		}
-		rest, cancel := context.WithTimeout(ctx, backoff)
-		interrupted := c.subscription.until(rest, current.interrupted.Load)
-		if cancel(); interrupted || ctx.Err() != nil {
-			return errInterrupted
-		}
-		backoff = max(backoff, min(2*backoff, maxBackoff))
-		err = handle(ctx, &record)
-	}
+func (c *Consumer) noRetries() *failures {
+	return &failures{consumer: c, policy: Retry{Attempts: 1, Backoff: defaultBackoff, OnFailure: Stop}}
 }
 
-func (c *Consumer) giveUp(ctx context.Context, r *Record, attempts int, cause error) error {
-	if c.retry.DeadLetter != "" {
-		letter := Record{Key: r.Key, Value: r.Value, Headers: c.deadLetterHeaders(r, attempts, cause)}
-		if _, err := c.client.Send(ctx, c.retry.DeadLetter, letter); err != nil {
-			return err
-		}
+func (c *Consumer) refuseRetrying(call string) error {
+	if c.settings.retry != nil {
+		return fmt.Errorf("taffrail: Retrying cannot be combined with %s, only with Process, ProcessBatches and Run", call)
 	}
-	c.client.logger.Error("taffrail: a record has failed for good, and is skipped",
-		"topic", r.Topic, "partition", r.Partition, "offset", r.Offset,
-		"attempts", attempts, "dead_letter", c.retry.DeadLetter, "error", cause)
 	return nil
+}
+
+func (c *Consumer) runFailures() (*failures, error) {
+	given := c.settings.retry
+	if given == nil {
+		return c.noRetries(), nil
+	}
+	policy, err := given.resolve(Skip, c.settings.membership.GetTopics())
+	if err == nil && policy.OnFailure == Skip && given.OnFailure != Skip {
+		c.subscription.logger.Warn("taffrail: a record whose handler keeps failing will be skipped; set Retry.OnFailure to KeepTrying, Stop, DeadLetter or Skip")
+	}
+	return &failures{consumer: c, policy: policy}, err
+}
+
+func (c *Consumer) processFailures() (*failures, error) {
+	if c.settings.manual {
+		return nil, errors.New("taffrail: Process and ProcessBatches commit by themselves; with ManualCommit, use Poll or Run")
+	}
+	policy, err := cmp.Or(c.settings.retry, &Retry{}).resolve(KeepTrying, c.settings.membership.GetTopics())
+	return &failures{consumer: c, policy: policy, patient: true}, err
+}
+
+// prepare fails before the first record if the dead-letter topic is missing. It waits through an outage.
+func (f *failures) prepare(ctx context.Context) error {
+	c := f.consumer
+	for failed := 1; f.policy.DeadLetter != ""; failed++ {
+		_, failure := c.client.producer.describe(ctx, f.policy.DeadLetter)
+		if err := c.checkRunning(ctx); err != nil || failure == nil {
+			return err
+		} else if !failure.isPassing() {
+			return failure
+		}
+		c.subscription.health.failed(failure, time.Now())
+		sleep(ctx, failure.backoff(failed))
+	}
+	return nil
+}
+
+// judge counts and logs a handler's error. After the context has ended, no record is to blame.
+func (f *failures) judge(ctx context.Context, err error, failed int, place []any) verdict {
+	c, v := f.consumer, f.policy.judge(err, failed)
+	if v.failures == failed {
+		return v
+	} else if ctx.Err() != nil {
+		return verdict{action: Stop}
+	}
+	c.counters.failedAttempts.Add(1)
+	if c.subscription.health.note(err); f.patient || c.settings.retry != nil { // otherwise the caller gets it at once
+		c.failureLog.add("", 1, func(count int) {
+			c.subscription.logger.Warn("taffrail: a handler failed", append(place, "attempt", v.failures, "count", count, "error", err)...)
+		})
+	}
+	return v
+}
+
+// after acts on the result of a handler for one record.
+func (f *failures) after(ctx context.Context, err error, failed int, l *loan, from *chunk, index int) outcome {
+	c := f.consumer
+	if isDone(err) {
+		c.counters.processed.Add(1)
+		return outcome{done: true, err: err}
+	}
+	v, isVoid := f.judge(ctx, err, failed, from.place(index)), false
+	c.subscription.locked(func(*inbox) { isVoid = l.void })
+	switch {
+	case v.action == Stop:
+		return outcome{err: err}
+	case v.action == KeepTrying || isVoid:
+		return outcome{delay: v.delay, failures: v.failures}
+	case v.action == Skip:
+		c.counters.skipped.Add(1)
+	default:
+		var r Record // read again, because the handler may have changed it
+		if err := from.read(index, &r); err != nil {
+			return outcome{err: err}
+		}
+		letter := Record{Key: r.Key, Value: r.Value, Headers: c.deadLetterHeaders(&r, v.failures, err)}
+		if stored, err := f.store(ctx, l, letter); !stored {
+			return outcome{failures: failed, err: err}
+		}
+		c.counters.deadLetters.Add(1)
+	}
+	c.subscription.logger.Error("taffrail: a record has failed for good, and is skipped",
+		append(from.place(index), "attempts", v.failures, "dead_letter", f.policy.DeadLetter, "error", err)...)
+	return outcome{done: true}
+}
+
+// store waits for a dead letter. It reports false without an error if the record must be returned first.
+func (f *failures) store(ctx context.Context, l *loan, letter Record) (bool, error) {
+	c := f.consumer
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	watching.Go(func() {
+		c.subscription.until(ctx, func() bool { return l.isRecalled() || c.reasonToEnd(ctx) != nil })
+		sleep(ctx, outageAfter) // a working broker answers by then, so the letter is not stored twice
+		cancel()
+	})
+	for failed := 1; ; failed++ {
+		err := c.client.producer.storeLetter(ctx, f.policy.DeadLetter, letter)
+		if err == nil || ctx.Err() != nil {
+			return err == nil, nil
+		}
+		failure, ok := errors.AsType[*Error](err)
+		if !ok || !f.patient || !(failure.isPassing() || failure.needsNewEpoch()) {
+			return false, err
+		}
+		sleep(ctx, failure.backoff(failed))
+	}
 }
 
 func (c *Consumer) deadLetterHeaders(r *Record, attempts int, cause error) []Header {

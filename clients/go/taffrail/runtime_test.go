@@ -8,6 +8,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"reflect"
 	"testing"
 	"time"
 )
@@ -59,7 +60,7 @@ func TestWaitingForRoomAndForRecordsEndsWithTheContext(t *testing.T) {
 	must(0, client.SendAsync(t.Context(), topic, record, nil))
 
 	expectError(t, client.SendAsync(soon(t), topic, record, nil), context.DeadlineExceeded)
-	expectError(t, client.Read(soon(t), topic, ReadOptions{Start: Latest()}, nil), context.DeadlineExceeded)
+	expectError(t, client.Read(soon(t), topic, ReadOptions{Start: Latest()}, accept), context.DeadlineExceeded)
 }
 
 func TestAFailureAfterCancellationIsNoDeadLetter(t *testing.T) {
@@ -111,4 +112,13 @@ func TestErrStopCountsABatchAsDone(t *testing.T) {
 	err := client.NewConsumer([]string{topic}, topic).RunBatches(t.Context(), func(context.Context, []Record) error { return ErrStop })
 	expectError(t, err, nil)
 	expectLeftAt(t, client, topic, 3)
+}
+
+func accept(context.Context, *Record) error { return nil }
+
+func expectEqual[T any](t *testing.T, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
 }

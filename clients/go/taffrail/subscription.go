@@ -3,10 +3,10 @@
 package taffrail
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"log/slog"
+	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -23,18 +23,21 @@ const leaveTimeout = 10 * time.Second
 type subscription struct {
 	connection *connection
 	logger     *slog.Logger
-	over       chan struct{} // closed when the goroutine has ended
-	cancel     context.CancelFunc
+	health     health
+	running    sync.WaitGroup
 
 	mu        sync.Mutex
-	inbox     inbox
+	inbox     *inbox
 	changed   signal
 	requested signal
+	cancel    context.CancelFunc // nil before the start
 	endStream context.CancelFunc
-	heard     time.Time
+	heard     time.Time     // last response, or start of the present stream
+	answered  time.Time     // last response
 	silence   time.Duration // the session timeout
 	hasJoined bool
-	stopping  bool
+	watched   bool // the application reads the statistics
+	closing   bool
 	ended     bool
 	err       *Error
 }
@@ -46,30 +49,50 @@ func newSubscription(c *connection, logger *slog.Logger, terms *pb.ConsumeOpen, 
 	return &subscription{
 		connection: c,
 		logger:     logger,
-		over:       make(chan struct{}),
-		inbox:      inbox{terms: terms, autoCommit: autoCommit, holdings: map[TopicPartition]*holding{}},
+		health:     health{logger: logger, who: "consumer"},
+		inbox:      newInbox(terms, autoCommit, rand.Uint64N(1<<52)), // random, to recognise records of other consumers
 		silence:    10 * time.Second,
 	}
 }
 
 func (s *subscription) start() {
+	s.mu.Lock()
+	defer s.unlock()
+	if s.closing {
+		return
+	}
 	ctx, cancel := context.WithCancel(s.connection.life)
 	s.cancel = cancel
-	go s.keepStreaming(ctx)
+	s.running.Go(func() { s.keepStreaming(ctx) })
+	s.running.Go(func() { s.keepTime(ctx) })
+	s.running.Go(func() { s.keepMeasuring(ctx) })
 }
 
-// unlock releases the lock, and has the requests written that the inbox has queued.
+// unlock releases the lock, and has the requests and warnings written that the inbox has queued.
 func (s *subscription) unlock() {
 	if len(s.inbox.requests) > 0 {
 		s.requested.notify()
 	}
+	warnings := s.inbox.warnings
+	s.inbox.warnings = nil
 	s.mu.Unlock()
+	for _, text := range warnings {
+		s.logger.Warn("taffrail: " + text)
+	}
+}
+
+// update is like locked, and also wakes the goroutines that wait for a change.
+func (s *subscription) update(work func(*inbox)) {
+	s.mu.Lock()
+	defer s.unlock()
+	work(s.inbox)
+	s.changed.notify()
 }
 
 func (s *subscription) locked(work func(*inbox)) {
 	s.mu.Lock()
 	defer s.unlock()
-	work(&s.inbox)
+	work(s.inbox)
 }
 
 // until waits for a condition, which it checks with the lock held.
@@ -85,80 +108,45 @@ func (s *subscription) until(ctx context.Context, condition func() bool) bool {
 	}
 }
 
-// next finishes the current chunk, and waits for another. At the end, it returns none.
-func (s *subscription) next(ctx context.Context) (c *chunk, err error) {
-	s.until(ctx, func() bool {
-		for s.inbox.finish(); s.err == nil && !s.stopping && ctx.Err() == nil; s.inbox.finish() {
-			if s.isSilent() {
-				return false
-			}
-			if c = s.inbox.take(); c == nil || len(c.entries) > 0 {
-				return c != nil || s.ended
-			}
-		}
-		if c = nil; s.stopping {
-			err = errClosed()
-		} else if s.err != nil {
-			err = s.err
-		}
-		return true
-	})
-	if c == nil && ctx.Err() != nil {
-		return nil, ctx.Err()
+// checkSilence cancels a stream without heartbeats, because the partitions may have other owners.
+func (s *subscription) checkSilence() {
+	if s.endStream != nil && time.Since(s.heard) >= s.silence {
+		s.inbox.live = false
+		s.endStream()
 	}
-	return c, err
 }
 
-// isSilent cancels a stream without heartbeats, because the partitions may have other owners.
-func (s *subscription) isSilent() bool {
-	if s.endStream == nil || time.Since(s.heard) < s.silence {
-		return false
+func (s *subscription) isExpired() bool { return s.hasJoined && time.Since(s.answered) >= s.silence }
+
+func (s *subscription) isMember() bool { return s.hasJoined && !s.ended && !s.isExpired() }
+
+func (s *subscription) assignment() []TopicPartition {
+	if !s.isMember() {
+		return nil
 	}
-	s.endStream()
-	return true
+	return namesOf(those(s.inbox.circle, func(h *holding) bool { return !h.revoked }))
 }
 
-func (s *subscription) commit(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, s.connection.timeout)
-	defer cancel()
-	s.mu.Lock()
-	wanted := s.inbox.commit()
-	s.unlock()
-	settled := s.until(ctx, func() bool {
-		s.isSilent()
-		for h, to := range wanted {
-			if s.inbox.holds(h) && to.isAfter(h.stored) {
-				if s.ended {
-					err = cmp.Or(s.err, errClosed())
-				}
-				return s.ended
+// keepTime does what becomes due while the application is busy and the broker is silent.
+func (s *subscription) keepTime(ctx context.Context) {
+	for wasExpired := false; ctx.Err() == nil; sleep(ctx, turn) {
+		s.locked(func(in *inbox) {
+			s.checkSilence()
+			in.regulate(time.Now())
+			isExpired := s.isExpired()
+			if isExpired && !wasExpired && !s.ended && in.terms.Membership != nil && len(in.circle) > 0 {
+				in.warn("no broker has answered for %v, so the consumer may have lost partitions %v; then their uncommitted records will be repeated",
+					s.silence, namesOf(in.circle))
 			}
-		}
-		return true
-	})
-	if !settled {
-		return fromContext(ctx, true)
+			wasExpired = isExpired
+		})
 	}
-	return err
-}
-
-func (s *subscription) change(name TopicPartition, how func(*inbox, *holding)) bool {
-	s.mu.Lock()
-	defer s.unlock()
-	h := s.inbox.holdings[name]
-	if h == nil || h.revoked {
-		return false
-	}
-	how(&s.inbox, h)
-	s.changed.notify()
-	return true
 }
 
 // close commits the finished records and leaves the group. It only logs a failure to do so.
 func (s *subscription) close(ctx context.Context) {
 	s.mu.Lock()
-	s.stopping = true
-	s.interrupt()
+	s.closing = true
 	isMember := s.hasJoined && s.inbox.terms.Membership != nil
 	if isMember && !s.inbox.leaving {
 		s.inbox.leave()
@@ -171,19 +159,13 @@ func (s *subscription) close(ctx context.Context) {
 			s.logger.Warn("taffrail: leaving the group was not confirmed, so records may be repeated")
 		}
 	}
-	s.cancel()
-	<-s.over
-}
-
-func (s *subscription) interrupt() {
-	if s.inbox.current != nil {
-		s.inbox.current.interrupted.Store(true)
+	if s.cancel != nil {
+		s.cancel()
 	}
-	s.changed.notify()
+	s.running.Wait()
 }
 
 func (s *subscription) keepStreaming(ctx context.Context) {
-	defer close(s.over)
 	for failures := 0; ; {
 		err := s.connection.use(ctx, func(ctx context.Context, channel *grpc.ClientConn) error {
 			return s.consume(ctx, pb.NewGroupServiceClient(channel), func() { failures = 0 })
@@ -191,8 +173,12 @@ func (s *subscription) keepStreaming(ctx context.Context) {
 		s.mu.Lock()
 		s.endStream = nil
 		if err == nil || !err.isPassing() || ctx.Err() != nil || (err.Reason == "MEMBER_EXISTS" && !s.hasJoined) {
-			if s.ended, s.err = true, err; err != nil {
-				s.interrupt()
+			if s.ended = true; err == nil {
+				s.inbox.onLeft()
+			} else if ctx.Err() == nil {
+				s.err = err
+				s.health.note(err)
+				s.inbox.interruptAll()
 			}
 			s.changed.notify()
 			s.mu.Unlock()
@@ -200,9 +186,8 @@ func (s *subscription) keepStreaming(ctx context.Context) {
 		}
 		s.inbox.disconnect()
 		s.mu.Unlock()
-		if failures++; failures == 2 {
-			s.logger.Warn("taffrail: no records arrive, and the consumer keeps trying", "error", err)
-		}
+		failures++
+		s.health.failed(err, time.Now())
 		sleep(ctx, err.backoff(failures))
 	}
 }
@@ -230,6 +215,7 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 			return err
 		}
 		heard()
+		s.health.answered()
 		if err := verify(response, s.inbox.terms); err != nil {
 			return err
 		}
@@ -244,7 +230,8 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 			s.hasJoined, s.silence = true, time.Duration(joined.GetSessionTimeoutMs())*time.Millisecond
 		}
 		s.heard = time.Now()
-		s.inbox.onResponse(response, records)
+		s.answered = s.heard
+		s.inbox.onResponse(response, records, s.heard)
 		s.changed.notify()
 		s.unlock()
 	}
@@ -255,7 +242,11 @@ func (s *subscription) report(response *pb.ConsumeResponse) {
 		s.logger.Warn("taffrail: waiting for topics that do not exist", "topics", unknown)
 	}
 	if next := response.GetNext(); response.ExpectedOffset != nil {
-		s.logger.Warn("taffrail: the partition no longer has the next record",
+		message := "taffrail: the partition no longer has the next record"
+		if response.GetExpectedOffset() > next.GetPosition().GetOffset() {
+			message += ", or never had it: the offset is beyond the end of the log"
+		}
+		s.logger.Warn(message,
 			"topic", next.GetTopic(), "partition", next.GetPartition(),
 			"offset", response.GetExpectedOffset(), "continuing", next.GetPosition().GetOffset())
 	}

@@ -9,8 +9,10 @@ import (
 	"errors"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"go.opentelemetry.io/otel/trace"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/protobuf/proto"
 
@@ -35,9 +37,24 @@ type TransactionOptions struct {
 	MaxRecords int
 }
 
+func (o TransactionOptions) check(group string) error {
+	if o.MaxRecords < 0 || o.Timeout < 0 {
+		return newError(codes.InvalidArgument, "", "MaxRecords and Timeout must not be negative")
+	}
+	if !isName(group) || (o.Name != "" && !isName(o.Name)) {
+		return newError(codes.InvalidArgument, "", "transactions need a group, and names in UTF-8")
+	}
+	return nil
+}
+
 // Transaction buffers records that are committed together. Any goroutine may call Send.
 type Transaction struct {
+	ctx    context.Context // parent of its spans
+	tracer trace.Tracer    // nil without OpenTelemetry
+
 	mu      sync.Mutex
+	spans   []trace.Span
+	trace   traceHeader
 	records []*pb.TopicRecords
 	size    int
 	err     error // why it takes no more records
@@ -54,8 +71,22 @@ func (t *Transaction) Send(topic string, record Record) error {
 }
 
 func (t *Transaction) add(topic string, r *Record) error {
+	if !isName(topic) {
+		return errTopicName()
+	}
+	if t.tracer != nil {
+		span, traced := startSend(t.ctx, t.tracer, topic, []Record{*r})
+		if r = &traced[0]; len(t.spans) < maxOpenSpans {
+			t.spans = append(t.spans, span)
+		} else {
+			span.End()
+		}
+	}
+	if t.trace.parent == "" {
+		t.trace = sampledTrace(r.Headers)
+	}
 	size, err := r.size()
-	if err != nil {
+	if err = cmp.Or(err, r.checkPartition()); err != nil {
 		return err
 	}
 	if t.size += size; t.size > maxMessageBytes { // no broker accepts more
@@ -99,6 +130,19 @@ func (t *Transaction) end() ([]*pb.TopicRecords, error) {
 	return t.records, err
 }
 
+// inTransaction passes a new transaction to a function that fills and commits it, and ends its spans.
+func (c *Client) inTransaction(ctx context.Context, run func(*Transaction) error) (err error) {
+	tx := &Transaction{ctx: ctx, tracer: c.producer.tracer}
+	err = ErrAbort // stays after a panic
+	defer func() {
+		_, _ = tx.end()
+		for _, span := range tx.spans {
+			endSend(span, nil, err)
+		}
+	}()
+	return run(tx)
+}
+
 func tooLarge(metadata map[string]string) *Error {
 	err := newError(codes.InvalidArgument, "TRANSACTION_TOO_LARGE", "the transaction does not fit into one request: commit more often, or lower MaxRecords")
 	err.Metadata = metadata
@@ -108,19 +152,28 @@ func tooLarge(metadata map[string]string) *Error {
 // TransactionalProducer writes records to several partitions: all of them, or none. Any goroutine
 // may call its methods. It commits one transaction at a time.
 type TransactionalProducer struct {
-	turn   chan struct{} // a lock whose waiters can be cancelled
-	writer transactionWriter
+	turn    chan struct{} // a lock whose waiters can be cancelled
+	writer  transactionWriter
+	invalid error // of its options
+	closed  atomic.Bool
 }
 
 // NewTransactionalProducer returns a producer whose transactions the coordinator of a group
 // decides. The group need not exist. To transform records, see [Consumer.RunTransactions].
 func (c *Client) NewTransactionalProducer(group string, options TransactionOptions) *TransactionalProducer {
-	return &TransactionalProducer{make(chan struct{}, 1), newTransactionWriter(c, group, options)}
+	p := &TransactionalProducer{turn: make(chan struct{}, 1), writer: newTransactionWriter(c, group, options), invalid: options.check(group)}
+	if options.MaxRecords != 0 {
+		c.logger.Warn("taffrail: MaxRecords has no effect on a write-only producer; it is for RunTransactions")
+	}
+	return p
 }
 
 // Fence takes the producer's name now. Earlier instances commit nothing afterwards. Call it before
 // you read your state with UntilEnd, which then has all their commits.
 func (p *TransactionalProducer) Fence(ctx context.Context) error {
+	if p.invalid != nil {
+		return p.invalid
+	}
 	return p.inTurn(ctx, func() error {
 		if p.writer.terms.GetName() == "" {
 			return errors.New("taffrail: Fence needs a producer with a Name")
@@ -136,8 +189,21 @@ func (p *TransactionalProducer) Fence(ctx context.Context) error {
 // them and returns its error. After any error, no record is committed unless the error says
 // MaybeStored. TRANSACTION_ABORTED means that another attempt may succeed.
 func (p *TransactionalProducer) Transact(ctx context.Context, fill func(*Transaction) error) error {
-	var tx Transaction
-	err := fill(&tx)
+	switch {
+	case fill == nil:
+		return errNoHandler
+	case p.invalid != nil:
+		return p.invalid
+	case p.closed.Load():
+		return errProducerClosed()
+	case p.writer.client.connection.life.Err() != nil:
+		return errClosed()
+	}
+	return p.writer.client.inTransaction(ctx, func(tx *Transaction) error { return p.transact(ctx, tx, fill) })
+}
+
+func (p *TransactionalProducer) transact(ctx context.Context, tx *Transaction, fill func(*Transaction) error) error {
+	err := fill(tx)
 	records, refusal := tx.end()
 	if err != nil {
 		return err
@@ -148,12 +214,17 @@ func (p *TransactionalProducer) Transact(ctx context.Context, fill func(*Transac
 	if len(records) == 0 {
 		return p.inTurn(ctx, func() error { return p.writer.takeName(ctx) })
 	}
-	return p.inTurn(ctx, func() error { return p.writer.commit(ctx, "", &pb.TransactRequest{Records: records}) })
+	return p.inTurn(ctx, func() error {
+		return p.writer.commit(tx.trace.outgoing(ctx), "", &pb.TransactRequest{Records: records})
+	})
 }
 
 // Close waits for a commit in progress, and closes the producer's writer at the coordinator.
 func (p *TransactionalProducer) Close(ctx context.Context) error {
-	return p.inTurn(ctx, func() error { return p.writer.close(ctx) })
+	return p.inTurn(ctx, func() error {
+		p.closed.Store(true)
+		return p.writer.close(ctx)
+	})
 }
 
 func (p *TransactionalProducer) inTurn(ctx context.Context, work func() error) error {
@@ -176,28 +247,37 @@ type TransactionHandler func(ctx context.Context, tx *Transaction, records []Rec
 // after an abort or an outage, the consumer continues at the group's positions. Any other error ends
 // the run. It cannot be combined with [Retrying], [Consumer.Commit] or [Consumer.Seek].
 func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptions, handle TransactionHandler) error {
-	if c.retry != nil {
-		return errors.New("taffrail: Retrying cannot be combined with transactions")
+	if handle == nil {
+		return errNoHandler
 	}
-	if options.MaxRecords < 0 {
-		return errors.New("taffrail: MaxRecords must not be negative")
-	}
-	if err := c.start(true); err != nil {
+	if err := cmp.Or(c.refuseRetrying("transactions"), options.check(c.group)); err != nil {
 		return err
 	}
 	w := newTransactionWriter(c.client, c.group, options)
 	defer w.closeBriefly(context.WithoutCancel(ctx))
-	if err := c.takeName(ctx, &w); err != nil {
-		return err
-	}
+	prepare := func(ctx context.Context) error { return c.takeName(ctx, &w) }
 	aborts := 0
-	return c.deliver(ctx, func(current *chunk) error {
-		err := c.transact(ctx, &w, current, cmp.Or(options.MaxRecords, 1_000), handle)
-		if err != errAborted {
+	return c.inTurns(ctx, transacting, cmp.Or(options.MaxRecords, 1_000), prepare, func(l *loan, earlier postponement) error {
+		var result error
+		err := c.client.inTransaction(ctx, func(tx *Transaction) error {
+			input, err := give(l)
+			if err != nil {
+				return err
+			}
+			if result = handle(ctx, tx, input); !isDone(result) {
+				return result
+			}
+			return c.transact(ctx, &w, tx, l)
+		})
+		switch {
+		case errors.Is(err, ErrAbort):
+		case !isDone(result):
+			return c.afterError(ctx, c.noRetries(), result, l, 0, earlier)
+		default:
 			aborts = 0
-			return err
+			return cmp.Or(err, result)
 		}
-		c.subscription.locked((*inbox).rewind)
+		c.subscription.locked(func(in *inbox) { in.rewind(l) })
 		aborts++
 		sleep(ctx, new(Error).backoff(aborts))
 		return nil
@@ -211,7 +291,12 @@ func (c *Consumer) takeName(ctx context.Context, w *transactionWriter) error {
 		if !mayGoOn(err) {
 			return err
 		}
-		c.client.logger.Warn("taffrail: the writer cannot take its name, and keeps trying", "error", err)
+		if err := c.checkRunning(ctx); err != nil {
+			return err
+		}
+		c.failureLog.add("name", 1, func(count int) {
+			c.client.logger.Warn("taffrail: the writer cannot take its name, and keeps trying", "count", count, "error", err)
+		})
 		sleep(ctx, new(Error).backoff(failures))
 	}
 }
@@ -223,37 +308,24 @@ func mayGoOn(err error) bool {
 	return ok && (failure.Reason == "TRANSACTION_ABORTED" || failure.MaybeStored)
 }
 
-// errAborted makes the consumer continue at the group's positions.
-var errAborted = errors.New("taffrail: aborted")
-
-func (c *Consumer) transact(ctx context.Context, w *transactionWriter, current *chunk, maxRecords int, handle TransactionHandler) error {
-	input, err := current.atMost(maxRecords).readAll()
-	if err != nil {
-		return err
-	}
-	current.given.Store(int32(len(input)))
-	var tx Transaction
-	outcome := handle(ctx, &tx, input)
+// transact commits. With ErrAbort, it makes the consumer continue at the group's positions.
+func (c *Consumer) transact(ctx context.Context, w *transactionWriter, tx *Transaction, l *loan) error {
 	records, refusal := tx.end()
-	switch {
-	case errors.Is(outcome, ErrAbort):
-		return errAborted
-	case outcome != nil && !errors.Is(outcome, ErrStop):
-		return outcome
-	case refusal != nil:
+	if refusal != nil {
 		return refusal
 	}
 	request, memberID := &pb.TransactRequest{Records: records}, ""
 	c.subscription.locked(func(in *inbox) {
-		request.Positions, memberID = current.span(), in.terms.GetMembership().GetMemberId()
+		request.Positions, memberID = l.span(), in.terms.GetMembership().GetMemberId()
 	})
 	// As in Run, finished records are committed even if the context has ended.
-	if err := w.commit(context.WithoutCancel(ctx), memberID, request); mayGoOn(err) {
+	if err := w.commit(tx.trace.outgoing(context.WithoutCancel(ctx)), memberID, request); mayGoOn(err) {
 		c.client.logger.Warn("taffrail: a commit failed, so the consumer continues at the group's position", "error", err)
-		return errAborted
+		return ErrAbort
 	} else if err != nil {
 		return err
 	}
-	c.subscription.locked(func(in *inbox) { in.transacted(current) })
-	return outcome
+	c.subscription.locked(func(in *inbox) { in.transacted(l) })
+	c.markDone(l)
+	return nil
 }

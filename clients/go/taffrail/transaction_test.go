@@ -60,9 +60,10 @@ func (c *coordinator) client(t *testing.T) *Client {
 	pb.RegisterTransactionServiceServer(server, c)
 	go server.Serve(listener)
 	t.Cleanup(server.Stop)
-	connection := must(newConnection([]string{listener.Addr().String()}, Credentials{}, time.Second))
+	connection := must(newConnection([]string{listener.Addr().String()}, Credentials{}, settings{requestTimeout: time.Second}))
+	connection.clusterID.Store(new(""))
 	t.Cleanup(connection.close)
-	return &Client{connection: connection}
+	return &Client{connection: connection, producer: &producer{}}
 }
 
 func sendOne(tx *Transaction) error { return tx.Send("t", Record{}) }

@@ -56,7 +56,7 @@ func TestHashes(t *testing.T) {
 
 func recordsOf(batches ...*pb.RecordBatch) []Record {
 	decoded := must(decode("t", 0, batches))
-	return must(decoded.readAll())
+	return must(decoded.appendAll(nil))
 }
 
 type batchVector struct {

@@ -36,3 +36,15 @@ func await(ctx context.Context, changed <-chan struct{}, atMost time.Duration) {
 }
 
 func sleep(ctx context.Context, d time.Duration) { await(ctx, nil, d) }
+
+// awaitAll reports whether all channels were closed before the context ended.
+func awaitAll(ctx context.Context, channels []chan struct{}) bool {
+	for _, each := range channels {
+		select {
+		case <-each:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
+}

@@ -34,6 +34,10 @@ func newTransactionWriter(c *Client, group string, options TransactionOptions) t
 	return transactionWriter{client: c, terms: terms}
 }
 
+func errProducerClosed() *Error {
+	return newError(codes.FailedPrecondition, "CLIENT_CLOSED", "the producer is closed")
+}
+
 // takeName opens the first writer of a producer that has a name.
 func (w *transactionWriter) takeName(ctx context.Context) error {
 	if w.terms.GetName() == "" || w.terms.GetReplaces() != 0 {
@@ -78,7 +82,7 @@ func (w *transactionWriter) commit(ctx context.Context, memberID string, request
 // ensureOpen also replaces a writer that was opened before its member had joined.
 func (w *transactionWriter) ensureOpen(ctx context.Context, memberID string) *Error {
 	if w.closed {
-		return newError(codes.FailedPrecondition, "CLIENT_CLOSED", "the producer is closed")
+		return errProducerClosed()
 	}
 	if w.open != nil && w.terms.GetMemberId() == memberID {
 		return nil

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"log/slog"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// offline returns a client whose broker never answers.
+func offline(t *testing.T, options ...Option) *Client {
+	silent := must(net.Listen("tcp", "127.0.0.1:0"))
+	client := must(Connect(t.Context(), silent.Addr().String(), append(options, WithoutWaiting())...))
+	t.Cleanup(func() { _, _ = client.Close(t.Context()), silent.Close() })
+	return client
+}
+
+func expectMessage(t *testing.T, err error, part string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), part) {
+		t.Errorf("got %v, want an error with %q", err, part)
+	}
+}
+
+func errorOf[T any](_ T, err error) error { return err }
+
+func TestWrongUseFailsWithoutABroker(t *testing.T) {
+	ctx, client := t.Context(), offline(t)
+	member := func(options ...ConsumerOption) *Consumer { return client.NewConsumer([]string{"t"}, "g", options...) }
+	connect := func(options ...Option) error {
+		return errorOf(Connect(ctx, client.connection.addresses[0], options...))
+	}
+	writer := client.NewTransactionalProducer("g", TransactionOptions{})
+	token := WithTokenFunc(func(context.Context) (string, error) { return "t", nil })
+	for want, errs := range map[string][]error{
+		"must not be nil": {
+			connect(nil), member(nil).Run(ctx, accept), member().Run(ctx, nil), member().RunBatches(ctx, nil),
+			member().Process(ctx, ProcessOptions{}, nil), member().ProcessBatches(ctx, BatchOptions{}, nil),
+			member().RunTransactions(ctx, TransactionOptions{}, nil), writer.Transact(ctx, nil), client.Read(ctx, "t", ReadOptions{}, nil),
+		},
+		"must not be negative": {
+			member(ReleaseTimeout(-time.Second)).Run(ctx, accept), errorOf(member().Poll(ctx, BatchOptions{MaxWait: -1})),
+			client.NewTransactionalProducer("g", TransactionOptions{Timeout: -1}).Transact(ctx, sendOne),
+		},
+		"needs Pinned": {
+			client.SendAsync(ctx, "t", Record{Partition: 1}, nil),
+			writer.Transact(ctx, func(tx *Transaction) error { return tx.Send("t", Record{Partition: 1}) }),
+		},
+		"needs a name":       {client.SendAsync(ctx, "\xff", Record{}, nil), client.Consume(ctx, "t", "", accept), client.Read(ctx, "", ReadOptions{}, accept)},
+		"needs a function":   {connect(WithTokenFunc(nil)), member(OnLost(nil)).Run(ctx, accept)},
+		"needs a logger":     {connect(WithLogger(nil))},
+		"PEM":                {connect(WithCAPEM(nil)), connect(WithCertificatePEM(nil, nil))},
+		"remove one":         {connect(token, WithCredentials(Credentials{TokenFile: "f"}))},
+		"is appended to":     {errorOf(client.Append(ctx, "t", 0, Record{Partition: 1, Pinned: true}))},
+		"cannot be combined": {errorOf(member(Retrying(Retry{})).Poll(ctx, BatchOptions{}))},
+		"no meaning":         {member(Retrying(Retry{Attempts: 2})).Process(ctx, ProcessOptions{}, accept)},
+		"has delivered":      {errorOf(member().CommitRecord(ctx, nil)), errorOf(member().CommitRecord(ctx, &Record{}))},
+	} {
+		for _, err := range errs {
+			expectMessage(t, err, want)
+		}
+	}
+	expectError(t, client.SendAsync(ctx, "t", Record{Topic: "forwarded", Partition: 1}, nil), nil)
+}
+
+func TestRecordsForAnUndescribedTopicAreBoundedAndTheirLossIsLogged(t *testing.T) {
+	var log bytes.Buffer
+	client := offline(t, WithBufferBytes(25_000), WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	record := Record{Value: make([]byte, 10_000)}
+	must(0, client.SendAsync(t.Context(), "t", record, nil))
+	must(0, client.SendAsync(t.Context(), "t", record, nil))
+	expectError(t, client.SendAsync(soon(t), "t", record, nil), context.DeadlineExceeded)
+	expectError(t, client.Close(soon(t)), context.DeadlineExceeded)
+	expectEqual(t, strings.Count(log.String(), "dropped 1 records"), 2)
+	stats := client.Stats()
+	expectEqual(t, stats, ClientStats{Failed: 2, LastError: stats.LastError})
+}
+
+func TestRecordsForAnUndescribedTopicExpire(t *testing.T) {
+	client := offline(t, WithDeliveryTimeout(time.Millisecond))
+	expectEqual(t, Reason(cmp.Or(client.SendAsync(t.Context(), "t", Record{}, nil), client.Flush(t.Context()))), "DEADLINE_EXCEEDED")
+}
+
+func TestADeliveryCallbackCanNeitherBlockNorEndTheProducer(t *testing.T) {
+	client, topic := withTopic(t)
+	ctx, errs := t.Context(), []error{}
+	must(0, client.SendAsync(ctx, topic, Record{}, func(Stored, error) { panic("failed") }))
+	must(0, client.SendAsync(ctx, topic, Record{}, func(Stored, error) {
+		errs = []error{client.Flush(ctx), client.Close(ctx), errorOf(client.Send(ctx, topic, Record{}))}
+	}))
+	must(0, client.Flush(ctx))
+	expectEqual(t, errs, []error{errInCallback, errInCallback, errInCallback})
+}
+
+func TestAHangingTokenFunctionDoesNotHoldACall(t *testing.T) {
+	client := offline(t, WithRequestTimeout(50*time.Millisecond), WithTokenFunc(func(context.Context) (string, error) {
+		<-t.Context().Done()
+		return "", nil
+	}))
+	expectMessage(t, errorOf(client.ListTopics(t.Context())), "token function")
+}
+
+// takenName answers the first CreateTopic with an error, and later ones with TOPIC_EXISTS.
+type takenName struct {
+	pb.UnimplementedAdminServiceServer
+	first error
+	asked atomic.Bool
+}
+
+func (*takenName) ListTopics(context.Context, *pb.ListTopicsRequest) (*pb.ListTopicsResponse, error) {
+	return &pb.ListTopicsResponse{}, nil
+}
+
+func (s *takenName) CreateTopic(context.Context, *pb.CreateTopicRequest) (*pb.CreateTopicResponse, error) {
+	if s.asked.Swap(true) {
+		return nil, statusOf("TOPIC_EXISTS", "ALREADY_EXISTS", false).Err()
+	}
+	return nil, s.first
+}
+
+func TestCreateTopicDoesNotFailAtItsOwnFirstAttempt(t *testing.T) {
+	for first, want := range map[string]string{"UNAVAILABLE": "", "OVERLOADED": "TOPIC_EXISTS"} {
+		listener, server := must(net.Listen("tcp", "127.0.0.1:0")), grpc.NewServer()
+		pb.RegisterAdminServiceServer(server, &takenName{first: statusOf(first, "UNAVAILABLE", false).Err()})
+		go server.Serve(listener)
+		t.Cleanup(server.Stop)
+		client := must(Connect(t.Context(), listener.Addr().String()))
+		expectEqual(t, Reason(client.CreateTopic(t.Context(), NewTopic{Name: "t"})), want)
+		must(0, client.Close(t.Context()))
+	}
+}

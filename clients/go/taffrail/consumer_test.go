@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"runtime"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+)
+
+func TestAHandlerMayKeepItsRecordsAndCommitOneAfterTheLoop(t *testing.T) {
+	client, topic := withTopic(t)
+	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
+	var kept []*Record
+	must(0, consumer.Run(t.Context(), func(_ context.Context, r *Record) error {
+		if kept = append(kept, r); len(kept) == 3 {
+			return ErrStop
+		}
+		return nil
+	}))
+	expectEqual(t, string(slices.Concat(kept[0].Value, kept[1].Value, kept[2].Value)), "abc")
+	if _, err := client.NewConsumer([]string{topic}, topic).CommitRecord(t.Context(), kept[0]); err == nil {
+		t.Error("another consumer accepted the record")
+	}
+	expectEqual(t, must(consumer.CommitRecord(t.Context(), kept[0])), true)
+	must(0, consumer.Commit(t.Context()))
+	expectLeftAt(t, client, topic, 3)
+}
+
+func TestAStoppedMemberMakesWayForTheNextOne(t *testing.T) {
+	client, topic := withTopic(t)
+	for range 2 {
+		consumer := client.NewConsumer([]string{topic}, topic, ManualCommit(), ReleaseTimeout(time.Hour))
+		must(0, consumer.Run(t.Context(), func(context.Context, *Record) error { return ErrStop }))
+	}
+}
+
+func TestAHandlerThatDoesNotReturnCommitsOnlyTheEarlierRecords(t *testing.T) {
+	forms := map[string]func(*Consumer, Handler) error{
+		"serial":     func(c *Consumer, h Handler) error { return c.Process(t.Context(), ProcessOptions{}, h) },
+		"concurrent": func(c *Consumer, h Handler) error { return c.Process(t.Context(), ProcessOptions{Concurrency: 3}, h) },
+		"lists": func(c *Consumer, h Handler) error {
+			return c.ProcessBatches(t.Context(), BatchOptions{MaxRecords: 1}, func(ctx context.Context, rs []Record) error { return h(ctx, &rs[0]) })
+		},
+	}
+	client, topic := withTopic(t)
+	for name, run := range forms {
+		for want, fail := range map[any]func(){"failed": func() { panic("failed") }, nil: runtime.Goexit} {
+			group, recovered := fmt.Sprint(topic, name, want), make(chan any)
+			var consumer *Consumer
+			consumer = client.NewConsumer([]string{topic}, group, OnRevoked(func(ctx context.Context, _ []TopicPartition) error {
+				return consumer.Commit(ctx)
+			}))
+			go func() {
+				defer func() { recovered <- recover() }()
+				_ = run(consumer, func(_ context.Context, r *Record) error {
+					if r.Offset == 1 {
+						fail()
+					}
+					return nil
+				})
+			}()
+			expectEqual(t, <-recovered, want)
+			expectLeftAt(t, client, group, 1)
+		}
+	}
+}
+
+func TestClosingInsideAHandlerDoesNotWaitForIt(t *testing.T) {
+	for concurrency := 1; concurrency <= 3; concurrency += 2 {
+		client, topic := withTopic(t)
+		options := ProcessOptions{Concurrency: concurrency}
+		consumer := client.NewConsumer([]string{topic}, topic)
+		must(0, consumer.Process(t.Context(), options, func(context.Context, *Record) error { return consumer.Close(context.Background()) }))
+		expectLeftAt(t, client, topic, int64(concurrency))
+
+		err := client.NewConsumer([]string{topic}, topic+"2").Process(t.Context(), options, func(context.Context, *Record) error {
+			return client.Close(context.Background())
+		})
+		expectEqual(t, Reason(err), "CLIENT_CLOSED")
+	}
+}
+
+func TestCloseGivesUpOnAHandlerAtItsLimit(t *testing.T) {
+	client, topic := withTopic(t)
+	consumer, held, ended := client.NewConsumer([]string{topic}, topic), make(chan bool), make(chan error)
+	go func() {
+		ended <- consumer.Run(t.Context(), func(context.Context, *Record) error {
+			held <- true
+			<-held
+			return nil
+		})
+	}()
+	<-held
+	expectMessage(t, consumer.Run(t.Context(), accept), "already has a loop")
+	expectError(t, consumer.Close(soon(t)), context.DeadlineExceeded)
+	close(held)
+	expectError(t, <-ended, nil)
+	expectEqual(t, must(client.DescribeGroup(t.Context(), topic)).Partitions[0].Position.Position.GetOffset(), 0)
+}
+
+func TestAConcurrentHandlerCannotCommit(t *testing.T) {
+	client, topic := withTopic(t)
+	consumer := client.NewConsumer([]string{topic}, topic, Retrying(Retry{OnFailure: Stop, Attempts: 1}))
+	err := consumer.Process(t.Context(), ProcessOptions{Concurrency: 2}, func(ctx context.Context, _ *Record) error { return consumer.Commit(ctx) })
+	expectMessage(t, err, "commits by itself")
+	expectLeftAt(t, client, topic, 0)
+}
+
+func TestACancelledPollLosesNothingAndCloseDoesNotCommitTheLastList(t *testing.T) {
+	client, topic := withTopic(t)
+	consumer := client.NewConsumer([]string{topic}, topic)
+	_, err := consumer.Poll(soon(t), BatchOptions{MaxWait: time.Hour})
+	expectError(t, err, context.DeadlineExceeded)
+	for offset := range int64(2) {
+		expectEqual(t, must(consumer.Poll(t.Context(), BatchOptions{1, time.Hour}))[0].Offset, offset)
+	}
+	must(0, consumer.Close(t.Context()))
+	expectLeftAt(t, client, topic, 1)
+	_, err = consumer.Poll(t.Context(), BatchOptions{})
+	expectMessage(t, err, "the consumer is closed")
+	expectMessage(t, consumer.Commit(t.Context()), "the consumer is closed")
+}
+
+func TestARecordFromBeforeASeekCommitsNothing(t *testing.T) {
+	client, topic := withTopic(t)
+	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
+	records := must(consumer.Poll(t.Context(), BatchOptions{3, time.Hour}))
+	consumer.Seek(topic, 0, 0)
+	expectEqual(t, must(consumer.CommitRecord(t.Context(), &records[2])), false)
+}
+
+func TestOnAssignedIsRepeatedOnRequestAndMustStartInsideTheLog(t *testing.T) {
+	client, topic := withTopic(t)
+	run := func(start int64) error {
+		answer := RetryLater(time.Millisecond)
+		return client.Consume(t.Context(), topic, topic, func(context.Context, *Record) error { return ErrStop },
+			OnAssigned(func(_ context.Context, names []TopicPartition) (_ map[TopicPartition]int64, err error) {
+				err, answer = answer, nil
+				return map[TopicPartition]int64{names[0]: start}, err
+			}))
+	}
+	expectEqual(t, Reason(run(4)), "OFFSET_OUT_OF_RANGE")
+	expectLeftAt(t, client, topic, 0)
+	must(0, run(1))
+	expectLeftAt(t, client, topic, 2)
+}
+
+func TestMembersThatComeAndGoKeepTheOrderOfKeysAndSkipNothing(t *testing.T) {
+	const keys, total = 20, 4000
+	client, topic := withTopic(t, WithBatchBytes(1000))
+	topic += ".keyed"
+	must(0, client.CreateTopic(t.Context(), NewTopic{Name: topic, Partitions: 4}))
+	for n := range total {
+		must(0, client.SendAsync(t.Context(), topic, Record{Key: []byte{byte(n % keys)}, Value: []byte{byte(n / keys)}}, nil))
+	}
+	var mu sync.Mutex
+	var next [keys]byte
+	calls, fresh, progress := 0, 0, make(chan bool, 8)
+	handle := func(_ context.Context, r *Record) error {
+		time.Sleep(time.Millisecond) // lets handlers overlap
+		mu.Lock()
+		defer mu.Unlock()
+		switch calls++; {
+		case calls%50 == 0:
+			return io.EOF
+		case r.Value[0] > next[r.Key[0]]:
+			t.Errorf("record %d of key %d came before %d", r.Value[0], r.Key[0], next[r.Key[0]])
+			fallthrough
+		case r.Value[0] == next[r.Key[0]]:
+			next[r.Key[0]]++
+			if fresh++; fresh%(total/cap(progress)) == 0 {
+				progress <- true
+			}
+		}
+		return nil
+	}
+	var members []*Consumer
+	for n := range cap(progress) {
+		member := client.NewConsumer([]string{topic}, topic, Retrying(Retry{Backoff: time.Millisecond}))
+		go member.Process(t.Context(), ProcessOptions{Concurrency: 1 + n%4}, handle)
+		if members = append(members, member); n >= 2 {
+			must(0, shift(&members).Close(t.Context()))
+		}
+		<-progress
+	}
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	defaultAttempts = 3
+	defaultBackoff  = time.Second
+	maxBackoff      = 30 * time.Second
+)
+
+// FailureAction is the choice for a record whose handler keeps failing.
+type FailureAction int
+
+// Values of [Retry.OnFailure].
+const (
+	KeepTrying FailureAction = iota + 1 // repeats the record until it succeeds
+	Stop                                // ends the consumer with the error, and does not commit the record
+	DeadLetter                          // stores the record in the dead-letter topic, and commits it
+	Skip                                // logs the record's offset, and commits it
+)
+
+// Retry says what happens to a record whose handler fails.
+type Retry struct {
+	Attempts int           // in all; 0 means 3. Not with KeepTrying
+	Backoff  time.Duration // before the second attempt, and doubled for each further one up to 30 s; 0 means 1 s
+	// DeadLetter is the topic that stores the record after its last attempt.
+	DeadLetter string
+	// OnFailure is [DeadLetter] by default if that topic is named. Otherwise, [Consumer.Process] and
+	// [Consumer.ProcessBatches] keep trying, but [Consumer.Run] skips the record.
+	OnFailure FailureAction
+}
+
+// RetryLater returns an error with which a handler asks for the same records again after a delay, or
+// after the back-off if that is not positive. It spends no attempt, and may be wrapped.
+func RetryLater(delay time.Duration) error { return retryLater{max(delay, 0)} }
+
+type retryLater struct{ delay time.Duration }
+
+func (retryLater) Error() string { return "taffrail: retry later" }
+
+// resolve fills in the defaults, and refuses contradictions.
+func (r Retry) resolve(fallback FailureAction, topics []string) (Retry, error) {
+	if r.DeadLetter != "" {
+		fallback = DeadLetter
+	}
+	switch r.OnFailure = cmp.Or(r.OnFailure, fallback); {
+	case r.OnFailure < KeepTrying || r.OnFailure > Skip:
+		return r, fmt.Errorf("taffrail: OnFailure must be KeepTrying, Stop, DeadLetter or Skip, but is %d", r.OnFailure)
+	case r.Attempts < 0 || r.Backoff < 0:
+		return r, errors.New("taffrail: attempts and backoff must not be negative")
+	case r.OnFailure == KeepTrying && r.Attempts != 0:
+		return r, errors.New("taffrail: Attempts has no meaning with KeepTrying; remove it, or choose another OnFailure")
+	case (r.OnFailure == DeadLetter) != (r.DeadLetter != ""):
+		return r, errors.New("taffrail: OnFailure DeadLetter needs a dead-letter topic, and the other choices must have none")
+	case r.DeadLetter != "" && !isName(r.DeadLetter):
+		return r, errTopicName()
+	case r.DeadLetter != "" && slices.Contains(topics, r.DeadLetter):
+		return r, fmt.Errorf("taffrail: the dead letters in %s would be consumed again", r.DeadLetter)
+	}
+	r.Attempts, r.Backoff = cmp.Or(r.Attempts, defaultAttempts), cmp.Or(r.Backoff, defaultBackoff)
+	return r, nil
+}
+
+// verdict is the next step after a handler's error.
+type verdict struct {
+	action   FailureAction
+	delay    time.Duration // with KeepTrying
+	failures int           // attempts that are spent now
+}
+
+// judge decides about an error that follows so many failed attempts.
+func (r Retry) judge(err error, failures int) verdict {
+	delay := r.Backoff
+	for doubled := 0; doubled < failures && delay < maxBackoff; doubled++ {
+		delay = min(2*delay, maxBackoff)
+	}
+	if later, ok := errors.AsType[retryLater](err); ok {
+		return verdict{KeepTrying, cmp.Or(later.delay, delay), failures}
+	}
+	if failures+1 < r.Attempts {
+		return verdict{KeepTrying, delay, failures + 1}
+	}
+	return verdict{r.OnFailure, delay, failures + 1}
+}
+
+func isDone(outcome error) bool { return outcome == nil || errors.Is(outcome, ErrStop) }
