@@ -23,7 +23,12 @@ var parameterName = regexp.MustCompile(`(\(|, )\w+ `)
 var internalName = regexp.MustCompile(`\btaffrail\.[a-z]`)
 
 func main() {
-	pkg, err := importer.ForCompiler(token.NewFileSet(), "gc", compiled).Import("taffrail.io/api/taffrail")
+	printPackage("taffrail.io/api/taffrail", "")
+	printPackage("taffrail.io/api/taffrailtest", "taffrailtest.")
+}
+
+func printPackage(path, prefix string) {
+	pkg, err := importer.ForCompiler(token.NewFileSet(), "gc", compiled).Import(path)
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -33,11 +38,11 @@ func main() {
 		}
 		switch object := pkg.Scope().Lookup(name).(type) {
 		case *types.TypeName:
-			printType(name, object.Type())
+			printType(prefix+name, object.Type())
 		case *types.Const:
-			fmt.Println(name, "const", text(object.Type()), "=", object.Val())
+			fmt.Println(prefix+name, "const", text(object.Type()), "=", object.Val())
 		default:
-			fmt.Println(name, text(object.Type()))
+			fmt.Println(prefix+name, text(object.Type()))
 		}
 	}
 }
