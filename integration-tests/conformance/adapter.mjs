@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 // Adapter of the Node package; see README.md.
 import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, TaffrailError } from "taffrail";
+import { connect, RetryLater, TaffrailError } from "taffrail";
 
 const clients = new Map();
 const members = new Map();
 const writers = new Map();
+const logged = [];
+const commands = createInterface({ input: process.stdin });
+let telemetry;
 
 const emit = (line) => console.log(JSON.stringify(line));
 const data = (text) => (typeof text === "string" ? Buffer.from(text, "base64") : null);
@@ -33,7 +37,12 @@ function failure(error) {
   const { maybeStored, metadata, message } = error;
   return {
     error: {
-      reason: error instanceof TaffrailError ? error.reason : "HANDLER",
+      reason:
+        error instanceof TaffrailError
+          ? error.reason
+          : error.name === "TimeoutError"
+            ? "DEADLINE_EXCEEDED"
+            : "HANDLER",
       maybeStored,
       metadata,
       message,
@@ -41,19 +50,162 @@ function failure(error) {
   };
 }
 
-const operations = {
-  async connect(_, { client, bootstrap, options }) {
-    clients.set(client, await connect(bootstrap, options));
-  },
-  close: (client) => client.close(),
-  async send(client, { topic, records, pauseMs, wait = true }) {
-    const results = [];
-    for (const record of records) {
-      results.push(client.send(topic, toRecord(record), { partition: record.partition }).catch(failure));
-      if (pauseMs) await sleep(pauseMs);
-      if (!wait) await client.ready();
+const within = (timeoutMs) => (timeoutMs === undefined ? {} : { signal: AbortSignal.timeout(timeoutMs) });
+
+function warn(message) {
+  logged.push(message);
+  console.error(message);
+}
+
+async function setUpTraces() {
+  const { NodeTracerProvider } = await import("@opentelemetry/sdk-trace-node");
+  new NodeTracerProvider().register();
+  return import("@opentelemetry/api");
+}
+
+async function send(client, { topic, records, pauseMs, wait = true, callbacks, overlapping }) {
+  const shared = overlapping && Buffer.from(records[0].text);
+  const results = [];
+  for (const given of records) {
+    const [record, since] = [toRecord(given), performance.now()];
+    if (shared) record.value = shared.fill(given.text);
+    const result = client.send(topic, record, { partition: given.partition }).catch(failure);
+    results.push(
+      callbacks
+        ? result.then((each) => ({ ...each, afterMs: Math.round(performance.now() - since) }))
+        : result,
+    );
+    if (pauseMs) await sleep(pauseMs);
+    if (!wait) await client.ready();
+  }
+  return wait ? { results: await Promise.all(results) } : {};
+}
+
+class Member {
+  /** Records by partition and offset, if the member commits by hand. */
+  given = new Map();
+  #lastDone = new Map();
+  #hasFailed = false;
+  #isReleased = false;
+  #isStopped = false;
+  #released = new Promise((resolve) => (this.release = resolve)).then(() => (this.#isReleased = true));
+
+  constructor(client, command) {
+    const { topic, group, manual, rejoinTimeoutMs, callbacks, startAt } = command;
+    this.command = command;
+    const listener = callbacks || startAt ? this.#listener(command) : {};
+    this.consumer = client.consume(topic, { group, autoCommit: !manual, rejoinTimeoutMs, ...listener });
+  }
+
+  #report(event, record) {
+    emit({ event, member: this.command.member, record });
+  }
+
+  #listener({ callbacks, manual, startAt = {} }) {
+    const report = (event, all) =>
+      callbacks && all.forEach(({ partition }) => this.#report(event, { partition }));
+    return {
+      onAssigned: (partitions) => {
+        report("assigned", partitions);
+        return partitions
+          .filter((each) => each.partition in startAt)
+          .map((each) => ({ ...each, offset: startAt[each.partition] }));
+      },
+      onRevoked: async (partitions) => {
+        report("revoked", partitions);
+        for (const { partition } of callbacks && manual ? partitions : []) {
+          if (this.#lastDone.has(partition)) await this.consumer.commit(this.#lastDone.get(partition));
+        }
+      },
+      onLost: (partitions) => report("lost", partitions),
+    };
+  }
+
+  #handle = async (record) => {
+    const { holdAll, handlerMs, manual } = this.command;
+    const report = (event) => this.#report(event, reported(record));
+    const value = String(record.value);
+    if (manual) this.given.set(`${record.partition}@${record.offset}`, record);
+    if (
+      value === "poison" ||
+      (value === "flaky" && !this.#hasFailed) ||
+      (value === "outage" && !this.#isReleased)
+    ) {
+      this.#hasFailed = true;
+      report("failed");
+      throw new Error("cannot handle this");
     }
-    return wait ? { results: await Promise.all(results) } : {};
+    if (value === "later" && !this.#isReleased) {
+      report("later");
+      throw new RetryLater(20);
+    }
+    if (value === "hold" || holdAll) {
+      report("held");
+      await this.#released;
+    } else if (value === "commit") {
+      await this.consumer.commit();
+    }
+    if (handlerMs) await sleep(handlerMs);
+    this.#lastDone.set(record.partition, record);
+    report("done");
+  };
+
+  #handleList = async (records) => {
+    const partitions = [...new Set(records.map((record) => record.partition))].sort((a, b) => a - b);
+    this.#report("batch", { size: records.length, partitions });
+    for (const record of records) await this.#handle(record);
+  };
+
+  #transform = async (tx, records) => {
+    for (const record of records) {
+      tx.send(this.command.output, { key: record.key, value: record.value });
+      try {
+        await this.#handle(record);
+      } catch {
+        return tx.abort();
+      }
+    }
+  };
+
+  async #poll({ maxRecords, maxWaitMs }) {
+    while (!this.#isStopped)
+      await this.#handleList(await this.consumer.poll({ maxRecords, timeoutMs: maxWaitMs }));
+  }
+
+  async run() {
+    const { consumer } = this;
+    const { output, name, batch, poll, concurrency, retry, commitAtEnd } = this.command;
+    try {
+      if (output) await consumer.runTransactions(this.#transform, { name });
+      else if (batch) await consumer.processBatches(this.#handleList, { ...batch, ...retry });
+      else if (poll) await this.#poll(poll);
+      else if (concurrency !== undefined) await consumer.process(this.#handle, { concurrency, ...retry });
+      else if (retry) await consumer.run(this.#handle, retry);
+      else for await (const record of consumer) await this.#handle(record);
+      if (commitAtEnd) await consumer.commit();
+    } finally {
+      await consumer.close();
+    }
+  }
+
+  stop() {
+    this.#isStopped = true;
+    this.consumer.stop();
+  }
+}
+
+const operations = {
+  async connect(_, { client, bootstrap, options: { traced, tokenFrom, ...options } = {} }) {
+    if (traced) telemetry ??= await setUpTraces();
+    const token = tokenFrom && (() => readFile(tokenFrom, "utf8"));
+    clients.set(client, await connect(bootstrap, { ...options, token, warn }));
+  },
+  flush: (client, { timeoutMs }) => client.flush(within(timeoutMs)),
+  close: (client, { timeoutMs }) => client.close(within(timeoutMs)),
+  send(client, command) {
+    if (!command.traceparent) return send(client, command);
+    const { context, propagation } = telemetry;
+    return context.with(propagation.extract(context.active(), command), () => send(client, command));
   },
   append: (client, { topic, records, expectedOffset }) =>
     client.append(topic, records.map(toRecord), { expectedOffset }),
@@ -71,46 +223,19 @@ const operations = {
     for await (const record of client.read(topic, { start, untilEnd: true })) records.push(reported(record));
     return { records };
   },
-  async consume(
-    client,
-    { member, topic, group, manual, rejoinTimeoutMs, retry, handlerMs, holdAll, output, name },
-  ) {
-    const consumer = client.consume(topic, { group, autoCommit: !manual, rejoinTimeoutMs });
-    const released = new Promise((release) => members.set(member, { consumer, release }));
-    let hasFailed = false;
-    async function handle(record) {
-      const report = (event) => emit({ event, member, record: reported(record) });
-      const value = String(record.value);
-      if (value === "poison" || (value === "flaky" && !hasFailed)) {
-        hasFailed = true;
-        report("failed");
-        throw new Error("cannot handle this");
-      }
-      if (value === "hold" || holdAll) {
-        report("held");
-        await released;
-      } else if (value === "commit") {
-        await consumer.commit();
-      }
-      if (handlerMs) await sleep(handlerMs);
-      report("done");
-    }
-    async function transform(tx, records) {
-      for (const record of records) {
-        tx.send(output, { key: record.key, value: record.value });
-        try {
-          await handle(record);
-        } catch {
-          return tx.abort();
-        }
-      }
-    }
-    if (output) await consumer.runTransactions(transform, { name });
-    else if (retry) await consumer.run(handle, retry);
-    else for await (const record of consumer) await handle(record);
+  consume(client, command) {
+    members.set(command.member, new Member(client, command));
+    return members.get(command.member).run();
   },
-  stop: (_, { member }) => members.get(member).consumer.stop(),
-  commit: (_, { member }) => members.get(member).consumer.commit(),
+  stop: (_, { member }) => members.get(member).stop(),
+  async commit(_, { member, given, partition, offset }) {
+    const found = members.get(member);
+    await (given
+      ? found.consumer.commit(found.given.get(`${partition}@${offset}`), {})
+      : found.consumer.commit());
+  },
+  stats: (client, { member }) => (members.get(member)?.consumer ?? client).stats(),
+  log: () => ({ lines: logged.splice(0) }),
   release: (_, { member }) => members.get(member).release(),
   pause: (_, { member, topic, partition }) => assert(members.get(member).consumer.pause(topic, partition)),
   resume: (_, { member, topic, partition }) => assert(members.get(member).consumer.resume(topic, partition)),
@@ -147,5 +272,10 @@ async function reply(command) {
   }
 }
 
-for await (const line of createInterface({ input: process.stdin })) void reply(JSON.parse(line));
-process.exit();
+commands.on("close", () => process.exit());
+commands.on("line", (line) => {
+  const command = JSON.parse(line);
+  if (command.op !== "exit") return void reply(command);
+  commands.removeAllListeners("close");
+  process.stdin.destroy();
+});

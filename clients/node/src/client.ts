@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { types } from "node:util";
 import {
   create,
   type DescMessage,
@@ -6,10 +7,12 @@ import {
   type MessageInitShape,
   type MessageShape,
 } from "@bufbuild/protobuf";
+import * as check from "./checks.js";
 import { prepare } from "./codec.js";
-import { Connection } from "./connection.js";
-import { Consumer, Reader } from "./consumer.js";
-import { fromStatus, TaffrailError, withOutcome } from "./errors.js";
+import type { Connection } from "./connection.js";
+import { Consumer } from "./consumer.js";
+import { closed, fromStatus, TaffrailError, withOutcome } from "./errors.js";
+import { atExit } from "./exit.js";
 import {
   AdminService,
   type TopicDescription,
@@ -22,71 +25,28 @@ import {
   type GroupSummary,
 } from "./generated/taffrail/v1/group_service_pb.js";
 import { Anchor, type StartPosition, StartPositionSchema } from "./generated/taffrail/v1/log_service_pb.js";
+import { withJson } from "./json.js";
+import { Member, type Registry } from "./member.js";
 import type * as options from "./options.js";
-import { Producer } from "./producer.js";
-import { resolveProfile } from "./profile.js";
+import type { Producer } from "./producer.js";
+import { Reader } from "./reader.js";
 import type { NewRecord, Stored } from "./records.js";
+import type { ClientStats } from "./stats.js";
 import { Subscription } from "./subscription.js";
+import { SendSpan } from "./tracing.js";
 import { TransactionalProducer } from "./transaction.js";
 import { unlessAborted } from "./waiting.js";
-import { Writer } from "./writer.js";
+import { Writer, WRITER_OPTIONS } from "./writer.js";
 
-const DEFAULTS: options.Settings = {
-  compression: "none",
-  batchBytes: 64 << 10,
-  lingerMs: 5,
-  bufferBytes: 32 << 20,
-  deliveryTimeoutMs: 120_000,
-  requestTimeoutMs: 30_000,
-  connectTimeoutMs: 10_000,
-  warn: (message) => console.warn(`taffrail: ${message}`),
-};
 const [admin, groups] = [AdminService.method, GroupService.method];
-
-/**
- * Connects to a cluster through any of the addresses "host:port,host:port". Without addresses, the
- * variables and profiles of the command line name the cluster.
- */
-export async function connect(bootstrap?: string, given: options.ConnectOptions = {}): Promise<Client> {
-  const { profile, tlsCa, tlsCert, tlsKey, tokenFile, signal, ...rest } = given;
-  const settings = checked(rest);
-  const files = { tlsCa, tlsCert, tlsKey, tokenFile };
-  const connection = new Connection(
-    resolveProfile(bootstrap, profile, files, process.env),
-    settings.requestTimeoutMs,
-  );
-  try {
-    await connection.greet(settings.connectTimeoutMs, signal);
-  } catch (error) {
-    if (!(error instanceof TaffrailError) || error.reason !== "UNAVAILABLE") throw error;
-    throw new TaffrailError(
-      `${error.details}; check the address, and whether the cluster uses TLS`,
-      error.code,
-    );
-  }
-  return new Client(connection, settings);
-}
-
-function checked(given: Partial<options.Settings>): options.Settings {
-  const defined = Object.entries(given).filter(([, value]) => value !== undefined);
-  for (const [name, value] of defined) {
-    const isValid =
-      typeof value === typeof DEFAULTS[name as keyof options.Settings] &&
-      (typeof value !== "string" || ["none", "gzip"].includes(value)) &&
-      (typeof value !== "number" || value > 0 || (value === 0 && name === "lingerMs"));
-    if (!isValid) throw new TypeError(`there is no option ${name} with the value ${String(value)}`);
-  }
-  return { ...DEFAULTS, ...Object.fromEntries(defined) };
-}
+const SEND_OPTIONS = { partition: check.index, signal: check.signal };
 
 function startPosition(start: options.Start = "earliest"): StartPosition {
   const at = (to: MessageInitShape<typeof StartPositionSchema>["at"]): StartPosition =>
     create(StartPositionSchema, { at: to });
-  if (start instanceof Date) return at({ case: "timestampMs", value: BigInt(start.getTime()) });
+  if (types.isDate(start)) return at({ case: "timestampMs", value: BigInt(start.getTime()) });
   if (start === "earliest") return at({ case: "anchor", value: Anchor.EARLIEST });
   if (start === "latest") return at({ case: "anchor", value: Anchor.LATEST });
-  if (!Number.isSafeInteger(start))
-    throw new TypeError(`expected "earliest", "latest", a Date or a number: ${start}`);
   if (start < 0) return at({ case: "lastRecords", value: BigInt(-start) });
   return at({ case: "position", value: { offset: BigInt(start) } });
 }
@@ -95,52 +55,88 @@ function startPosition(start: options.Start = "earliest"): StartPosition {
 export class Client implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #producer: Producer;
-  readonly #settings: options.Settings;
-  readonly #subscriptions = new Set<Subscription>();
+  readonly #clientId: string;
+  readonly #registry: Registry = { members: new Set(), isClosing: false };
   readonly #writers = new Set<Writer>();
+  readonly #forgetExit: () => void;
 
   /** @internal */
-  constructor(connection: Connection, settings: options.Settings) {
-    [this.#connection, this.#settings] = [connection, settings];
-    this.#producer = new Producer(connection, settings);
+  constructor(connection: Connection, producer: Producer, clientId: string) {
+    [this.#connection, this.#producer, this.#clientId] = [connection, producer, clientId];
+    this.#forgetExit = atExit({
+      beforeExit: () => producer.hurry(),
+      exit: () => {
+        producer.drop(
+          new TaffrailError(
+            "the process exits: await client.close() first",
+            "FAILED_PRECONDITION",
+            "CLIENT_CLOSED",
+          ),
+        );
+        connection.log.flush();
+      },
+    });
   }
 
   /**
-   * Stores a record once, in the order of the calls. Concurrent calls share batches. Do not change its
-   * bytes before the promise settles. A signal ends the wait, but a buffered record is still sent.
+   * Stores a copy of a record once, in the order of the calls. Concurrent calls share batches.
+   * A signal ends the wait, but a buffered record is still sent.
    */
   send(topic: string, record: NewRecord, given?: options.SendOptions): Promise<Stored> {
     try {
-      return unlessAborted(
-        this.#producer.send(topic, prepare(record), given?.partition, given?.signal),
-        given?.signal,
-      );
+      check.name("the topic", topic);
+      check.options(given, SEND_OPTIONS);
+      const prepared = prepare(record);
+      const span = SendSpan.start(topic);
+      if (!span) return this.#producer.send(topic, prepared, given?.partition, given?.signal);
+      span.mark(prepared);
+      return span.around(() => this.#producer.send(topic, prepared, given?.partition, given?.signal));
     } catch (error) {
       return Promise.reject(error as Error); // an async function would cost two more promises
     }
   }
 
   /** Stores all records or none in one partition, and resolves with the place of the first. */
-  async append(topic: string, records: NewRecord[], given: options.AppendOptions = {}): Promise<Stored> {
-    const { partition = 0, expectedOffset, signal } = given;
-    if (records.length === 0 || !Number.isSafeInteger(expectedOffset ?? 0) || (expectedOffset ?? 0) < 0) {
-      throw new RangeError("append needs at least one record, and no negative offset");
+  append(topic: string, records: NewRecord[], given: options.AppendOptions = {}): Promise<Stored> {
+    try {
+      check.name("the topic", topic);
+      check.list("the records", records);
+      check.options(given, { ...SEND_OPTIONS, expectedOffset: check.offset });
+      if (records.length === 0) throw new RangeError("append needs at least one record");
+      const { partition = 0, expectedOffset, signal } = given;
+      const offset = expectedOffset === undefined ? undefined : BigInt(expectedOffset);
+      const prepared = Array.from(records, prepare);
+      const append = (): Promise<Stored> => this.#producer.append(topic, prepared, partition, offset, signal);
+      const span = SendSpan.start(topic);
+      prepared.forEach((record) => span?.mark(record));
+      return span ? span.around(append) : append();
+    } catch (error) {
+      return Promise.reject(error as Error); // an async function would settle after later sends
     }
-    const offset = expectedOffset === undefined ? undefined : BigInt(expectedOffset);
-    return unlessAborted(
-      this.#producer.append(topic, records.map(prepare), partition, offset, signal),
-      signal,
-    );
   }
 
   /** Resolves when no record waits for room in the buffer. Await it in a loop that does not await `send`. */
-  ready({ signal }: options.Abortable = {}): Promise<void> {
-    return unlessAborted(this.#producer.ready(), signal);
+  async ready(given?: options.Abortable): Promise<void> {
+    const signal = check.onlySignal(given);
+    await unlessAborted(this.#producer.ready(), signal);
   }
 
-  /** Waits for all records that are being sent. Rejects if one of them fails. */
-  flush({ signal }: options.Abortable = {}): Promise<void> {
-    return unlessAborted(this.#producer.flush(), signal);
+  /** Waits for all records that are being sent. Rejects if one of them fails. After a signal, they stay buffered. */
+  async flush(given?: options.Abortable): Promise<void> {
+    const signal = check.onlySignal(given);
+    this.#requireOpen();
+    await unlessAborted(this.#producer.flush(), signal);
+  }
+
+  /** Returns health and counters at once, as data for JSON. An idle client then renews its health in the background. */
+  stats(): ClientStats {
+    const { healthy, lastError, isClosed } = this.#connection;
+    this.#connection.probe();
+    return { healthy: healthy && !isClosed, lastError, ...this.#producer.stats() };
+  }
+
+  #requireOpen(): void {
+    if (this.#connection.isClosed) throw closed();
   }
 
   /**
@@ -148,11 +144,31 @@ export class Client implements AsyncDisposable {
    * To transform records, see `Consumer.runTransactions`.
    */
   transactionalProducer(group: string, given: options.TransactionOptions = {}): TransactionalProducer {
+    check.name("the group", group);
+    check.options(given, WRITER_OPTIONS);
+    this.#requireOpen();
     return new TransactionalProducer(new Writer(this.#connection, group, given, this.#writers));
   }
 
   /** Returns a member of a group, which shares the partitions with the other members. */
   consume(topics: string | string[], given: options.ConsumeOptions): Consumer {
+    check.listOf(check.name)("the topics", [topics].flat());
+    check.options(given, {
+      group: check.name,
+      start: check.start,
+      autoCommit: check.flag,
+      memberId: check.text,
+      rejoinTimeoutMs: check.index,
+      releaseTimeoutMs: check.index,
+      signal: check.signal,
+      onAssigned: check.callback,
+      onRevoked: check.callback,
+      onLost: check.callback,
+    });
+    check.name("the option group", given?.group);
+    if (topics.length === 0) throw new RangeError("consume needs at least one topic");
+    if (typeof given.start === "number" && given.start >= 0)
+      throw new RangeError("a group cannot start at an offset: return offsets from onAssigned");
     const membership = {
       groupId: given.group,
       topics: [topics].flat(),
@@ -160,48 +176,65 @@ export class Client implements AsyncDisposable {
       memberId: given.memberId,
       rejoinTimeoutMs: given.rejoinTimeoutMs,
       releaseTimeoutMs: given.releaseTimeoutMs,
-      clientId: "taffrail-node",
+      clientId: this.#clientId,
     };
     return new Consumer(
-      this.#subscribe({ membership }, given.autoCommit ?? true, given.signal),
+      this.#subscribe({ membership }, given.autoCommit ?? true, given),
       this.#producer,
       this.#connection,
       this.#writers,
     );
   }
 
-  /** Returns a reader without a group. */
-  read(topic: string, { start, untilEnd, partitions, signal }: options.ReadOptions = {}): Reader {
-    const reader = { topic, start: startPosition(start), untilEnd, partitions };
-    return new Reader(this.#subscribe({ reader }, false, signal));
+  /** Returns a reader without a group. From "latest", it gets all that this client sends after the call. */
+  read(topic: string, given: options.ReadOptions = {}): Reader {
+    check.name("the topic", topic);
+    check.options(given, {
+      start: check.start,
+      untilEnd: check.flag,
+      partitions: check.listOf(check.index),
+      signal: check.signal,
+    });
+    const { start, untilEnd, partitions } = given;
+    const terms = { reader: { topic, start: startPosition(start), untilEnd, partitions } };
+    const reader = new Reader(this.#subscribe(terms, false, given));
+    if (start === "latest") this.#producer.holdUntil(topic, reader.ready());
+    return reader;
   }
 
   #subscribe(
     terms: MessageInitShape<typeof ConsumeOpenSchema>,
     autoCommit: boolean,
-    signal?: AbortSignal,
-  ): Subscription {
-    const open = create(ConsumeOpenSchema, terms);
-    return new Subscription(
-      this.#connection,
-      open,
-      autoCommit,
-      signal,
-      this.#settings.warn,
-      this.#subscriptions,
-    );
+    given: options.AssignmentListener & options.Abortable,
+  ): Member {
+    this.#requireOpen();
+    const subscription = new Subscription(this.#connection, create(ConsumeOpenSchema, terms), autoCommit);
+    return new Member(subscription, { ...given }, this.#registry);
   }
 
   /** Calls any unary method of the services in `taffrail/v1/*`, with retries. */
-  call<I extends DescMessage, O extends DescMessage>(
+  async call<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
-    { signal }: options.Abortable = {},
+    given?: options.Abortable,
   ): Promise<MessageShape<O>> {
-    return this.#connection.call(method, request, signal);
+    if (method?.methodKind !== "unary")
+      throw new TypeError("call needs a unary method of a generated service");
+    const fields = ["$typeName", "$unknown", ...method.input.members.map((each) => each.localName)];
+    const unknown = Object.keys(request ?? {}).find((name) => !fields.includes(name));
+    if (unknown) throw new TypeError(`${method.input.name} has no field ${unknown}`);
+    return withJson(await this.#connection.call(method, request, check.onlySignal(given)));
   }
 
   async createTopic(topic: string, given: options.TopicOptions = {}): Promise<void> {
+    check.name("the topic", topic);
+    check.options(given, {
+      partitions: check.index,
+      replicas: check.index,
+      config: check.valuesOf(check.text),
+      existOk: check.flag,
+      signal: check.signal,
+    });
     const request = {
       topic,
       partitionCount: given.partitions,
@@ -209,7 +242,7 @@ export class Client implements AsyncDisposable {
       configs: given.config,
     };
     try {
-      await this.call(admin.createTopic, request, given);
+      await this.#connection.change(admin.createTopic, request, "TOPIC_EXISTS", given.signal);
     } catch (error) {
       if (!given.existOk || !(error instanceof TaffrailError) || error.reason !== "TOPIC_EXISTS") throw error;
     }
@@ -217,11 +250,14 @@ export class Client implements AsyncDisposable {
 
   /** Raises the number of partitions. Keys map to other partitions afterwards. */
   async addPartitions(topic: string, total: number, given?: options.Abortable): Promise<void> {
+    check.name("the topic", topic);
+    check.count("the number of partitions", total);
     await this.call(admin.createPartitions, { topic, partitionCount: total }, given);
   }
 
   async deleteTopic(topic: string, given?: options.Abortable): Promise<void> {
-    await this.call(admin.deleteTopic, { topic }, given);
+    check.name("the topic", topic);
+    await this.#connection.change(admin.deleteTopic, { topic }, "UNKNOWN_TOPIC", check.onlySignal(given));
   }
 
   async listTopics(given?: options.Abortable): Promise<TopicSummary[]> {
@@ -230,6 +266,7 @@ export class Client implements AsyncDisposable {
   }
 
   async describeTopic(topic: string, given?: options.Abortable): Promise<TopicDescription> {
+    check.name("the topic", topic);
     const pages = await allPages((pageToken) =>
       this.call(admin.describeTopic, { topic, includeProgress: true, pageToken }, given),
     );
@@ -245,10 +282,14 @@ export class Client implements AsyncDisposable {
   }
 
   async describeGroup(groupId: string, given?: options.Abortable): Promise<DescribeGroupResponse> {
+    check.name("the group", groupId);
     const pages = await allPages((pageToken) =>
       this.call(groups.describeGroup, { groupId, pageToken }, given),
     );
-    return { ...pages[0], partitions: pages.flatMap((page) => page.partitions), nextPageToken: "" };
+    return Object.assign(pages[0], {
+      partitions: pages.flatMap((page) => page.partitions),
+      nextPageToken: "",
+    });
   }
 
   /** Moves a group in one topic or in all of its topics, also while its members run. */
@@ -257,39 +298,52 @@ export class Client implements AsyncDisposable {
     to: options.Start,
     given: options.Abortable & { topic?: string } = {},
   ): Promise<void> {
+    check.name("the group", groupId);
+    check.start("the new position", to);
+    check.options(given, { topic: check.name, signal: check.signal });
     const target = { case: "to", value: startPosition(to) } as const;
     const { results } = await this.call(
       groups.resetGroupOffsets,
       { groupId, topic: given.topic, target },
-      given,
+      { signal: given.signal },
     );
     const error = results.find((result) => result.error)?.error;
     if (error) throw withOutcome(fromStatus(error), results.length > 1);
   }
 
   async deleteGroup(groupId: string, given?: options.Abortable): Promise<void> {
-    await this.call(groups.deleteGroup, { groupId }, given);
+    check.name("the group", groupId);
+    await this.#connection.change(groups.deleteGroup, { groupId }, "UNKNOWN_GROUP", check.onlySignal(given));
   }
 
   /**
-   * Closes all consumers and the writers of transactions, flushes, and releases all handles. After a signal,
-   * the remaining records fail.
+   * Closes all consumers after their records in progress, flushes, and releases all handles. After a signal,
+   * the remaining records fail. Also rejects if a record has failed whose `send` was aborted before.
    */
-  async close({ signal }: options.Abortable = {}): Promise<void> {
-    this.#producer.refuseRecords();
-    const leaving = Promise.all([
-      ...[...this.#subscriptions].map((subscription) => subscription.close()),
-      Writer.closeBriefly(this.#writers),
-    ]);
+  async close(given?: options.Abortable): Promise<void> {
+    const signal = check.onlySignal(given);
+    const { members } = this.#registry;
+    this.#registry.isClosing = true;
+    const leaving = [...members].map((member) => member.close(signal));
+    const steps = [this.#producer.flush(), ...leaving, this.#closeProducers(leaving)];
     try {
-      await unlessAborted(
-        this.#producer.flush().finally(() => leaving),
-        signal,
-      );
+      const outcomes = await unlessAborted(Promise.allSettled(steps), signal);
+      for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;
+      if (this.#producer.unreported) throw this.#producer.unreported;
     } finally {
       this.#connection.close();
-      await Promise.all([this.#producer.stop(), leaving]);
+      await Promise.allSettled([this.#producer.stop(), ...steps]);
+      this.#producer.unreported = undefined;
+      this.#connection.log.flush();
+      this.#forgetExit();
     }
+  }
+
+  async #closeProducers(leaving: Promise<void>[]): Promise<void> {
+    if (leaving.length > 0) await Promise.allSettled(leaving); // handlers may still send
+    this.#producer.refuseRecords();
+    const writers = Writer.closeBriefly(this.#writers);
+    await this.#producer.flush().finally(() => writers);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

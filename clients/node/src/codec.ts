@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Records are encoded by hand, because generated code needs a bigint and several objects for each.
-import { gunzipSync, gzipSync } from "node:zlib";
+import { types } from "node:util";
+import { gunzipSync } from "node:zlib";
+import type { Codec } from "./compression.js";
 import { Compression, type RecordBatch } from "./generated/taffrail/v1/records_pb.js";
 import type { ConsumedRecord, Data, NewRecord } from "./records.js";
 
@@ -24,11 +26,30 @@ export interface Prepared {
 
 function toBytes(data: Data): Uint8Array {
   if (typeof data === "string") return Buffer.from(data);
-  if (data instanceof Uint8Array) return data;
+  if (data instanceof Uint8Array || types.isUint8Array(data)) return data;
   throw new TypeError(`expected a string or a Uint8Array, but found ${typeof data}`);
 }
 
+function checkFields(record: NewRecord): void {
+  if (typeof record !== "object" || record?.value === undefined) {
+    throw new TypeError("expected a record such as { key, value }, with the value null for a tombstone");
+  }
+  for (const field in record) {
+    if (field === "value" || field === "key" || field === "headers" || field === "timestampMs") continue;
+    if ("offset" in record) return; // a consumed record is forwarded
+    if (record[field as keyof NewRecord] === undefined) continue;
+    throw new TypeError(`a record has no field ${field}, only key, value, headers and timestampMs`);
+  }
+}
+
+function toHeader(pair: readonly [string, Data]): readonly [Uint8Array, Uint8Array] {
+  if (typeof pair !== "object" || pair.length !== 2)
+    throw new TypeError("expected a header as [name, value]");
+  return [Buffer.from(String(pair[0])), toBytes(pair[1])];
+}
+
 export function prepare(record: NewRecord): Prepared {
+  checkFields(record);
   const key = record.key === undefined || record.key === null ? null : toBytes(record.key);
   const value = record.value === null ? null : toBytes(record.value);
   const timeMs = record.timestampMs ?? Date.now();
@@ -38,9 +59,26 @@ export function prepare(record: NewRecord): Prepared {
   let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   if (!record.headers) return { key, value, headers: NO_HEADERS, timeMs, size };
   const pairs = Symbol.iterator in record.headers ? [...record.headers] : Object.entries(record.headers);
-  const headers = pairs.map(([name, data]) => [Buffer.from(String(name)), toBytes(data)] as const);
+  const headers = pairs.map(toHeader);
   headers.forEach(([name, data]) => (size += HEADER_OVERHEAD_BYTES + name.length + data.length));
   return { key, value, headers, timeMs, size };
+}
+
+export function addHeader(record: Prepared, name: Uint8Array, text: string): void {
+  const data = Buffer.from(text);
+  record.headers = [...record.headers, [name, data]];
+  record.size += HEADER_OVERHEAD_BYTES + name.length + data.length;
+}
+
+/** Returns a record that shares no bytes with the application. */
+export function copied({ key, value, headers, timeMs, size }: Prepared): Prepared {
+  return {
+    key: key && Buffer.from(key),
+    value: value && Buffer.from(value),
+    headers: headers.map(([name, data]) => [name, Buffer.from(data)]),
+    timeMs,
+    size,
+  };
 }
 
 /** Returns the hash of Kafka's default partitioner, as a signed number. */
@@ -112,12 +150,12 @@ export class RecordsWriter {
   }
 
   /** Leaves the records uncompressed if they would grow, so that a batch stays within its limit. */
-  finish(gzip: boolean): { compression: Compression; records: Buffer } {
+  finish(codec?: Codec): { compression: Compression; records: Uint8Array } {
     const plain = this.#buffer.subarray(0, this.#length);
-    const compressed = gzip ? gzipSync(plain) : plain;
+    const compressed = codec ? codec.compress(plain) : plain;
     this.#buffer = EMPTY;
-    return compressed.length < plain.length
-      ? { compression: Compression.GZIP, records: compressed }
+    return codec && compressed.length < plain.length
+      ? { compression: codec.id, records: compressed }
       : { compression: Compression.NONE, records: plain };
   }
 }

@@ -1,159 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
-import { readFileSync } from "node:fs";
-import {
-  create,
-  type DescMessage,
-  type DescMethod,
-  type DescMethodBiDiStreaming,
-  type DescMethodUnary,
-  fromBinary,
-  type MessageInitShape,
-  type MessageShape,
-  toBinary,
-} from "@bufbuild/protobuf";
+import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
-import { backoffMs, closed, fromCall, isPassing, TaffrailError, withOutcome } from "./errors.js";
+import { Channel } from "./channel.js";
+import { channelCredentials } from "./credentials.js";
+import {
+  asFailure,
+  backoffMs,
+  closed,
+  isPassing,
+  storedNothing,
+  TaffrailError,
+  withOutcome,
+} from "./errors.js";
 import { AdminService } from "./generated/taffrail/v1/admin_service_pb.js";
-import type { Credentials } from "./options.js";
+import type { Log } from "./log.js";
 import type { Profile } from "./profile.js";
+import type { TraceHeaders } from "./tracing.js";
 import { onAbort, Signal } from "./waiting.js";
 
-export const MAX_MESSAGE_BYTES = 256 << 20;
 export const ATTEMPT_MS = 10_000;
 const HANDSHAKE_MS = 3_000;
 const SPARE_MS = 5_000; // an idle connection may break unnoticed
-const CLUSTER_ID = "taffrail-cluster-id";
-const OPTIONS: grpc.ChannelOptions = {
-  "grpc.primary_user_agent": "taffrail-node",
-  "grpc.max_receive_message_length": MAX_MESSAGE_BYTES,
-  "grpc.enable_retries": 0,
-  "grpc.enable_http_proxy": 0,
-  "grpc.enable_channelz": 0,
-  "grpc.service_config_disable_resolution": 1,
-  "grpc.use_local_subchannel_pool": 1, // otherwise a new channel inherits an old back-off
-  "grpc-node.flow_control_window": 4 << 20,
-};
-
-/** Connection to one broker, for one call or stream at a time. Its errors are TaffrailErrors. */
-export class Channel {
-  /** Headers of the last response. */
-  headers = new grpc.Metadata();
-  readonly #client: grpc.Client;
-  #call?: { cancel(): void };
-  #cancelled?: TaffrailError;
-
-  constructor(
-    private readonly address: string,
-    files: Credentials,
-    private readonly metadata: grpc.Metadata,
-  ) {
-    this.#client = new grpc.Client(`dns:///${address}`, channelCredentials(files), OPTIONS);
-  }
-
-  unary<I extends DescMessage, O extends DescMessage>(
-    method: DescMethodUnary<I, O>,
-    request: MessageInitShape<I>,
-    timeoutMs: number,
-  ): Promise<MessageShape<O>> {
-    const bytes = encoder(method.input)(request); // an invalid request is no failure of the call
-    return new Promise((resolve, reject) => {
-      const call = this.#client.makeUnaryRequest(
-        pathOf(method),
-        () => bytes,
-        (received) => fromBinary(method.output, received),
-        request,
-        this.metadata,
-        { deadline: Date.now() + timeoutMs },
-        (error, response) => (error ? reject(this.#failure(error)) : resolve(response as MessageShape<O>)),
-      );
-      this.#watch(call);
-    });
-  }
-
-  /** Opens a stream. `ended` rejects if it fails, or if `receive` throws. */
-  stream<I extends DescMessage, O extends DescMessage>(
-    method: DescMethodBiDiStreaming<I, O>,
-    receive: (response: MessageShape<O>) => void,
-  ): { send: (request: MessageInitShape<I>) => void; ended: Promise<void> } {
-    const decode = (received: Buffer): MessageShape<O> => fromBinary(method.output, received);
-    const call = this.#client.makeBidiStreamRequest(
-      pathOf(method),
-      encoder(method.input),
-      decode,
-      this.metadata,
-    );
-    const ended = new Promise<void>((resolve, reject) => {
-      const fail = (error: Error): void => {
-        call.removeAllListeners("data");
-        reject(error);
-      };
-      call.on("data", (response: MessageShape<O>) => {
-        try {
-          receive(response);
-        } catch (error) {
-          fail(error as Error);
-        }
-      });
-      call.on("error", (error: grpc.ServiceError) => fail(this.#failure(error)));
-      call.on("end", resolve);
-    });
-    this.#watch(call);
-    return { send: (request) => void call.write(request), ended };
-  }
-
-  #watch(call: grpc.ClientUnaryCall): void {
-    this.#call = call;
-    call.on("metadata", (headers: grpc.Metadata) => (this.headers = headers));
-    if (this.#cancelled) call.cancel();
-  }
-
-  #failure(error: grpc.ServiceError): TaffrailError {
-    if (this.#cancelled) return this.#cancelled;
-    return error.metadata ? fromCall(error, this.address) : new TaffrailError(error.message, "INTERNAL");
-  }
-
-  cancel(why: string): void {
-    this.#cancelled ??= new TaffrailError(`${this.address}: ${why}`, "UNAVAILABLE");
-    this.#call?.cancel();
-  }
-
-  cancelUnlessConnected(): void {
-    const state = this.#client.getChannel().getConnectivityState(false);
-    if (state === grpc.connectivityState.CONNECTING) this.cancel("the broker does not answer");
-  }
-
-  close(): void {
-    this.cancel("the call is over");
-    this.#client.close();
-  }
-}
-
-function pathOf(method: DescMethod): string {
-  return `/${method.parent.typeName}/${method.name}`;
-}
-
-function encoder<I extends DescMessage>(schema: I): (request: MessageInitShape<I>) => Buffer {
-  return (request) => {
-    const bytes = toBinary(schema, create(schema, request));
-    return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  };
-}
-
-function channelCredentials({ tlsCa, tlsCert, tlsKey, tokenFile }: Credentials): grpc.ChannelCredentials {
-  if (!tlsCa && !tlsCert && !tokenFile) return grpc.credentials.createInsecure();
-  const read = (file: string | undefined, pattern: RegExp, expected: string): Buffer | null => {
-    const content = file ? readFileSync(file) : null;
-    if (content && !pattern.test(content.toString())) throw new Error(`${file} must contain ${expected}`);
-    return content;
-  };
-  const [ca, key, certificate] = [tlsCa, tlsKey, tlsCert].map((file) => read(file, /-----BEGIN /, "PEM"));
-  const tls = grpc.credentials.createSsl(ca, key, certificate);
-  const token = read(tokenFile, /^\s*[!-~]+\s*$/, "one token");
-  if (!token) return tls;
-  const metadata = new grpc.Metadata();
-  metadata.set("authorization", `Bearer ${token.toString().trim()}`);
-  return tls.compose(grpc.credentials.createFromMetadataGenerator((_, done) => done(null, metadata)));
-}
+const PROBE_MS = 1_000;
 
 /**
  * Choice of the broker to talk to. Each call and each stream has a channel of its own. So it resolves
@@ -161,6 +29,10 @@ function channelCredentials({ tlsCa, tlsCert, tlsKey, tokenFile }: Credentials):
  * Only transactions reuse a channel, because they make many calls in a row.
  */
 export class Connection {
+  /** True if the last contact with a broker succeeded. */
+  healthy = false;
+  lastError: string | null = null;
+  readonly #profile: Profile;
   readonly #metadata = new grpc.Metadata();
   readonly #channels = new Set<Channel>();
   readonly #closing = new Signal();
@@ -168,21 +40,45 @@ export class Connection {
   /** Channel whose last call has succeeded. While it is idle, it does not keep the process alive. */
   #spare?: { channel: Channel; index: number; since: number };
   #closed = false;
+  #probeAt = 0;
 
   constructor(
-    private readonly profile: Profile,
+    profile: Profile,
     readonly requestTimeoutMs: number,
+    readonly log: Log,
   ) {
+    this.#profile = profile;
     channelCredentials(profile.files);
     this.#current = Math.floor(Math.random() * profile.addresses.length); // spreads the clients
   }
 
-  /** Waits until a broker answers, and keeps all later calls in its cluster. */
+  get isClosed(): boolean {
+    return this.#closed;
+  }
+
+  /** Waits until a broker answers. */
   greet(timeoutMs: number, signal?: AbortSignal): Promise<void> {
     return this.#retry(timeoutMs, false, signal, async (channel, leftMs) => {
       await channel.unary(AdminService.method.listTopics, { pageSize: 1 }, leftMs);
-      channel.headers.get(CLUSTER_ID).forEach((id) => this.#metadata.set(CLUSTER_ID, id));
     });
+  }
+
+  /** Renews `healthy` in the background, unless a broker has just answered. */
+  probe(): void {
+    if (performance.now() < this.#probeAt) return;
+    this.#probeAt = performance.now() + ATTEMPT_MS;
+    void this.use((channel) => channel.unary(AdminService.method.listTopics, { pageSize: 1 }, ATTEMPT_MS))
+      .catch((error) => this.#failed(asFailure(error)))
+      .finally(() => (this.#probeAt = performance.now() + PROBE_MS));
+  }
+
+  /** Called when a broker has answered. */
+  reached(): void {
+    [this.healthy, this.#probeAt] = [true, performance.now() + PROBE_MS];
+  }
+
+  #failed(error: TaffrailError): void {
+    if (!this.#closed) [this.healthy, this.lastError] = [false, error.message];
   }
 
   /** Makes a unary call, and repeats it after passing failures. */
@@ -197,14 +93,34 @@ export class Connection {
     );
   }
 
+  /** Like `call`, but the reason `done` is a success after an own attempt whose outcome is unknown. */
+  change<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodUnary<I, O>,
+    request: MessageInitShape<I>,
+    done: string,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    let maybeDone = false;
+    return this.#retry(this.requestTimeoutMs, true, signal, async (channel, leftMs) => {
+      await channel.unary(method, request, leftMs).catch((error: TaffrailError) => {
+        if (maybeDone && error.reason === done) return;
+        const refused =
+          storedNothing(error) || error.reason === "WRONG_CLUSTER" || error.code === "UNAUTHENTICATED";
+        maybeDone ||= channel.hasSent && !refused;
+        throw error;
+      });
+    });
+  }
+
   /** Like `call`, but reuses the channel. */
   callOften<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
     timeoutMs: number = this.requestTimeoutMs,
+    trace?: TraceHeaders,
   ): Promise<MessageShape<O>> {
     const attempt = (channel: Channel, leftMs: number): Promise<MessageShape<O>> =>
-      channel.unary(method, request, leftMs);
+      channel.unary(method, request, leftMs, trace);
     return this.#retry(timeoutMs, true, undefined, attempt, true);
   }
 
@@ -238,18 +154,20 @@ export class Connection {
   async use<T>(work: (channel: Channel) => Promise<T>, signal?: AbortSignal, reuse = false): Promise<T> {
     if (this.#closed) throw closed();
     const index = this.#current;
-    const channel = (reuse && this.#takeSpare(index)) || this.#open(this.profile.addresses[index] as string);
+    const channel = (reuse && this.#takeSpare(index)) || this.#open(this.#profile.addresses[index] as string);
     const handshake = setTimeout(() => channel.cancelUnlessConnected(), HANDSHAKE_MS);
     const forget = onAbort(signal, () => channel.cancel("the call was aborted"));
     this.#channels.add(channel);
     try {
       const result = await work(channel);
+      this.reached();
       if (reuse && !this.#closed) this.#spare ??= { channel, index, since: performance.now() };
       return result;
     } catch (error) {
       if (this.#closed) throw closed();
       if (error instanceof TaffrailError && isPassing(error) && error.reason !== "RECONNECT") {
-        this.#current = (index + 1) % this.profile.addresses.length;
+        if (!signal?.aborted) this.#failed(error);
+        this.#current = (index + 1) % this.#profile.addresses.length;
       }
       throw error;
     } finally {
@@ -270,7 +188,11 @@ export class Connection {
 
   #open(address: string): Channel {
     try {
-      return new Channel(address, this.profile.files, this.#metadata);
+      const credentials = channelCredentials(this.#profile.files, (message) => {
+        if (!this.#closed)
+          this.log.tally("token", 1, (count) => `${message} (${count} times); the client keeps trying`);
+      });
+      return new Channel(address, credentials, this.#metadata);
     } catch (error) {
       throw new TaffrailError(String(error), "UNAVAILABLE"); // a file may be missing while it is renewed
     }

@@ -1,146 +1,146 @@
 // SPDX-License-Identifier: Apache-2.0
-import { prepare } from "./codec.js";
+import { Batcher } from "./batcher.js";
+import * as check from "./checks.js";
 import type { Connection } from "./connection.js";
-import { asFailure, backoffMs as delayMs } from "./errors.js";
-import type { Chunk } from "./inbox.js";
-import type { Abortable, RetryOptions, TransformOptions } from "./options.js";
+import { closed } from "./errors.js";
+import { Failures } from "./failures.js";
+import { type Chunk, type Holding, keyOf } from "./holding.js";
+import type { Inbox } from "./inbox.js";
+import { LagWatch } from "./lag.js";
+import { namesOf } from "./listener.js";
+import { nextList, recordsOf } from "./lists.js";
+import type { Member } from "./member.js";
+import type {
+  Abortable,
+  BatchOptions,
+  PollOptions,
+  ProcessOptions,
+  RetryOptions,
+  TransformOptions,
+} from "./options.js";
+import { policyOf, RETRY_OPTIONS } from "./policy.js";
+import { Processor } from "./processor.js";
 import type { Producer } from "./producer.js";
+import { Reader } from "./reader.js";
 import type { ConsumedRecord } from "./records.js";
-import type { Subscription } from "./subscription.js";
-import { Transaction } from "./transaction.js";
+import type { ConsumerStats } from "./stats.js";
+import { type TransactionHandler, Transformer } from "./transformer.js";
 import { unlessAborted } from "./waiting.js";
-import { Writer } from "./writer.js";
+import { Writer, WRITER_OPTIONS } from "./writer.js";
 
-const TURN_MS = 250; // after which a part of a response is committed
-const MAX_BACKOFF_MS = 30_000;
-const MAX_ERROR_BYTES = 1_000;
+const LIST_RECORDS = 500;
+const LIST_MS = 1_000;
 
 type Handler = (record: ConsumedRecord) => unknown;
-type TransactionHandler = (transaction: Transaction, records: ConsumedRecord[]) => unknown;
-
-/** Records for one loop. Leaving the loop closes the reader. */
-export class Reader implements AsyncIterable<ConsumedRecord> {
-  /** @internal */
-  protected readonly subscription: Subscription;
-
-  /** @internal */
-  constructor(subscription: Subscription) {
-    this.subscription = subscription;
-  }
-
-  /** Yields records. Asking for the next one marks the current one as done. */
-  async *[Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord, void> {
-    try {
-      for (let chunk; (chunk = await this.subscription.next());) {
-        const until = performance.now() + TURN_MS;
-        for (const record of chunk.records) {
-          chunk.given++;
-          yield record;
-          chunk.done++;
-          if (chunk.interrupted || performance.now() > until) break;
-        }
-      }
-    } finally {
-      await this.close();
-    }
-  }
-
-  /** Yields lists of one partition's records. Asking for the next marks a list as done. */
-  async *batches(): AsyncGenerator<ConsumedRecord[], void> {
-    try {
-      for (let chunk; (chunk = await this.subscription.next()); chunk.done = chunk.given) {
-        chunk.given = chunk.records.length;
-        yield [...chunk.records];
-      }
-    } finally {
-      await this.close();
-    }
-  }
-
-  /** Ends the loop after the current record. */
-  stop(): void {
-    this.subscription.stop();
-  }
-
-  /** Ends the reading. A member commits the records that are done, and leaves its group. */
-  close(): Promise<void> {
-    return this.subscription.close();
-  }
-}
+type BatchHandler = (records: ConsumedRecord[]) => unknown;
 
 /** Member of a group. It joins when the loop begins. */
 export class Consumer extends Reader {
+  readonly #member: Member;
+  readonly #inbox: Inbox;
   readonly #producer: Producer;
   readonly #connection: Connection;
   readonly #writers: Set<Writer>;
-  #transactional = false;
+  readonly #lag: LagWatch;
+  #form?: "transactions" | "concurrent" | "batches";
+  #handler?: unknown;
+  /** List of the last poll. Undefined once a poll has met `stop`. */
+  #polled: Chunk[] | undefined = [];
 
   /** @internal */
-  constructor(subscription: Subscription, producer: Producer, connection: Connection, writers: Set<Writer>) {
-    super(subscription);
+  constructor(member: Member, producer: Producer, connection: Connection, writers: Set<Writer>) {
+    super(member);
+    this.#member = member;
+    this.#inbox = member.subscription.inbox;
     this.#producer = producer;
     this.#connection = connection;
     this.#writers = writers;
+    this.#lag = new LagWatch(member.subscription, connection);
   }
 
   /**
-   * Commits all records that were yielded, and waits until the group has stored that. Partitions that
-   * this member has lost are left out; their next owner repeats the records.
+   * Calls the handler with each record, until `stop` or the signal. Commits only below the oldest unfinished
+   * record. By default, a record that fails is tried again without a limit, while other partitions continue.
    */
-  async commit({ signal }: Abortable = {}): Promise<void> {
-    this.#refuseInTransactions("commit");
-    return unlessAborted(this.subscription.commit(), signal);
-  }
-
-  /** Returns the partitions that this member reads. */
-  assignment(): { topic: string; partition: number }[] {
-    return [...this.subscription.inbox.holdings.values()]
-      .filter((holding) => !holding.revoked)
-      .map(({ granted: { topic, partition } }) => ({ topic, partition }));
-  }
-
-  /** Holds back a partition's records. Returns false if this member does not have it. */
-  pause(topic: string, partition: number): boolean {
-    return this.subscription.change(topic, partition, (holding) => this.subscription.inbox.pause(holding));
-  }
-
-  /** Ends a pause. It also ends when the partition moves or the group is reset. */
-  resume(topic: string, partition: number): boolean {
-    return this.subscription.change(topic, partition, (holding) => this.subscription.inbox.resume(holding));
-  }
-
-  /** Continues a partition at an offset. The group's committed position never moves back. */
-  seek(topic: string, partition: number, offset: number): boolean {
-    if (!Number.isSafeInteger(offset) || offset < 0) throw new RangeError(`${offset} is not an offset`);
-    this.#refuseInTransactions("seek");
-    return this.subscription.change(topic, partition, (holding) =>
-      this.subscription.inbox.seek(holding, offset),
-    );
+  async process(handler: Handler, options: ProcessOptions = {}): Promise<void> {
+    check.options(options, { ...RETRY_OPTIONS, concurrency: check.count });
+    this.#requireAutoCommit("process");
+    const { concurrency = 1 } = options;
+    await this.#handle(handler, options, "retry", (failures) => {
+      if (concurrency > 1) this.#form = "concurrent";
+      return new Processor(this.#member, handler, failures, concurrency).run();
+    });
   }
 
   /**
-   * Calls the handler with each record, until `stop` or the signal. If it throws or rejects, it gets
-   * the record again. After the last attempt, the consumer continues with the next record.
+   * Like `process`, but with lists in which the partitions have equal shares. A list that fails is repeated
+   * as a whole. Before records are skipped or become dead letters, each is tried alone.
    */
-  async run(
-    handler: Handler,
-    { attempts = 3, backoffMs = 1_000, deadLetter }: RetryOptions = {},
+  async processBatches(handler: BatchHandler, options: BatchOptions = {}): Promise<void> {
+    check.options(options, { ...RETRY_OPTIONS, maxRecords: check.count, maxWaitMs: check.duration });
+    this.#requireAutoCommit("processBatches");
+    const { maxRecords = LIST_RECORDS, maxWaitMs = LIST_MS } = options;
+    await this.#handle(handler, options, "retry", (failures) => {
+      this.#form = "batches";
+      return new Batcher(this.#member, handler, failures).run(maxRecords, maxWaitMs);
+    });
+  }
+
+  /** Like `process` with one handler at a time, but by default it skips a record after its last attempt. */
+  async run(handler: Handler, options: RetryOptions = {}): Promise<void> {
+    check.options(options, RETRY_OPTIONS);
+    await this.#handle(handler, options, "skip", (failures) => {
+      if (!options.onFailure && !options.deadLetter && options.attempts !== Infinity) {
+        this.#member.subscription.warn(
+          'records that keep failing will be skipped; set onFailure to "retry", "stop", "deadLetter" or "skip"',
+        );
+      }
+      return new Processor(this.#member, handler, failures, 1).run();
+    });
+  }
+
+  #handle(
+    handler: unknown,
+    options: RetryOptions,
+    byDefault: "retry" | "skip",
+    loop: (failures: Failures) => Promise<void>,
   ): Promise<void> {
+    check.callback("the handler", handler);
+    const policy = policyOf(options, byDefault, this.#inbox.terms.membership?.topics ?? []);
+    const failures = new Failures(policy, this.#member.subscription, this.#producer);
+    return this.#member.during(async () => {
+      this.#handler = handler;
+      await failures.requireTopic();
+      await loop(failures);
+    });
+  }
+
+  #requireAutoCommit(method: string): void {
+    if (!this.#inbox.autoCommit)
+      throw new TypeError(`${method} commits by itself: remove autoCommit, or use poll`);
+  }
+
+  /**
+   * Marks the former list as done, and resolves with the next, which may be empty. A signal loses no record.
+   * After `stop`, one poll resolves at once, and later ones reject. The member stays until `close`.
+   */
+  async poll(options: PollOptions = {}): Promise<ConsumedRecord[]> {
+    check.options(options, { maxRecords: check.count, timeoutMs: check.duration, signal: check.signal });
+    const { maxRecords = LIST_RECORDS, timeoutMs = LIST_MS, signal } = options;
+    if (!this.#polled) throw closed("consumer");
+    this.#member.enter();
+    for (const chunk of this.#polled.splice(0)) {
+      chunk.done = chunk.given;
+      this.#member.subscription.counters.processed += chunk.given;
+    }
     try {
-      if (!(attempts >= 1 && backoffMs >= 0)) {
-        throw new RangeError("attempts must be at least 1, and backoffMs must not be negative");
-      }
-      if (deadLetter !== undefined) await this.#requireDeadLetterTopic(deadLetter);
-      for (let chunk; (chunk = await this.subscription.next());) {
-        const until = performance.now() + TURN_MS;
-        for (const record of chunk.records) {
-          chunk.given++;
-          if (await this.#handle(handler, record, chunk, { attempts, backoffMs, deadLetter })) chunk.done++;
-          if (chunk.interrupted || performance.now() > until) break;
-        }
-      }
+      this.#polled = await nextList(this.#member, { maxRecords, timeoutMs, signal });
+      return recordsOf(this.#polled ?? []);
+    } catch (error) {
+      if (signal?.aborted && error === signal.reason) throw error;
+      return await this.#member.fail(error);
     } finally {
-      await this.close();
+      this.#member.exit();
     }
   }
 
@@ -152,116 +152,100 @@ export class Consumer extends Reader {
    * joins, so the handler can read the state that earlier instances have left.
    */
   async runTransactions(handler: TransactionHandler, options: TransformOptions = {}): Promise<void> {
-    const { inbox } = this.subscription;
-    [this.#transactional, inbox.autoCommit] = [true, false];
-    let writer: Writer | undefined;
+    check.callback("the handler", handler);
+    check.options(options, { ...WRITER_OPTIONS, maxRecords: check.count });
+    const writer = new Writer(
+      this.#connection,
+      this.#inbox.terms.membership?.groupId ?? "",
+      options,
+      this.#writers,
+    );
     try {
-      const { maxRecords = 1_000 } = options;
-      if (!Number.isInteger(maxRecords) || maxRecords < 1)
-        throw new RangeError(`maxRecords must be a whole number from 1, but is ${maxRecords}`);
-      writer = new Writer(this.#connection, inbox.terms.membership?.groupId ?? "", options, this.#writers);
-      if (options.name) await this.#takeName(writer);
-      for (let chunk, aborts = 0; (chunk = await this.subscription.next());) {
-        chunk.given = Math.min(maxRecords, chunk.records.length);
-        if (await this.#transact(handler, chunk, writer)) {
-          inbox.transacted(chunk);
-          aborts = 0;
-        } else {
-          inbox.rewind();
-          await this.#connection.sleep(delayMs(++aborts));
-        }
-      }
+      await this.#member.during(() => {
+        [this.#form, this.#inbox.autoCommit, this.#member.listener.maySeek] = ["transactions", false, false];
+        return new Transformer(this.#member, handler, writer, this.#connection).run(
+          options.maxRecords ?? 1_000,
+        );
+      });
     } finally {
-      await this.close();
-      if (writer) await Writer.closeBriefly([writer]);
+      await Writer.closeBriefly([writer]);
     }
   }
 
-  /** Waits through an outage, as a consumer does. */
-  async #takeName(writer: Writer): Promise<void> {
-    for (let failures = 1; !this.subscription.isStopped; failures++) {
-      if (await this.#succeeds(writer.takeName(), "the writer cannot take its name, and keeps trying"))
-        return;
-      await this.#connection.sleep(delayMs(failures));
+  /**
+   * Commits a record and all before it in its partition, and waits until the group has stored that. Resolves
+   * with false if the partition has moved or has had a `seek` since the record came.
+   */
+  commit(record: ConsumedRecord, options?: Abortable): Promise<boolean>;
+  /**
+   * Commits all records that were yielded, and waits until the group has stored that. Partitions that
+   * this member has lost are left out; their next owner repeats the records.
+   */
+  commit(options?: Abortable): Promise<void>;
+  async commit(first: ConsumedRecord | Abortable = {}, second?: Abortable): Promise<boolean | void> {
+    check.object("the argument of commit", first);
+    const [record, options] = "offset" in first ? [first, second] : [undefined, first];
+    if (!record && second) throw new TypeError("expected a record before the options of commit");
+    const signal = check.onlySignal(options);
+    this.#refuseInTransactions("commit");
+    if (this.#member.hasLeft && !this.#member.isComplete) throw closed("consumer");
+    const isInHandler = this.#member.calls.caller === this.#handler;
+    if (isInHandler && (this.#form === "concurrent" || (this.#form === "batches" && !record))) {
+      throw new check.WrongUse(
+        "commit could cover unfinished records here: they are committed when their handler returns",
+      );
     }
+    // Only the handler knows whether its record is finished.
+    const scope = !this.#handler || isInHandler ? "given" : "done";
+    const wanted = record ? this.#inbox.commitRecord(record) : this.#inbox.commit(scope);
+    const isStored =
+      wanted !== undefined && (await unlessAborted(this.#member.subscription.stored(wanted), signal));
+    await this.#member.committed();
+    if (record) return isStored;
   }
 
-  /** Returns whether the transaction is known to be committed. */
-  async #transact(handler: TransactionHandler, chunk: Chunk, writer: Writer): Promise<boolean> {
-    const input = chunk.records.slice(0, chunk.given);
-    const records = await Transaction.collect((transaction) => handler(transaction, input));
-    if (!records) return false;
-    const memberId = this.subscription.inbox.terms.membership?.memberId;
-    const warning = "a commit failed, so the consumer continues at the group's position";
-    return this.#succeeds(writer.commit(records, [chunk.span()], memberId), warning);
+  /** Returns the partitions that this member reads. After the session timeout without a broker, it has none. */
+  assignment(): { topic: string; partition: number }[] {
+    return namesOf(this.#member.subscription.assignment());
   }
 
-  /** Throws only final errors. An unknown outcome is safe, because the group's position shows it. */
-  async #succeeds(call: Promise<void>, warning: string): Promise<boolean> {
-    try {
-      await call;
-      return true;
-    } catch (error) {
-      const { reason, maybeStored } = asFailure(error);
-      if (reason !== "TRANSACTION_ABORTED" && !maybeStored) throw error;
-      this.subscription.warn(`${warning}: ${String(error)}`);
-      return false;
-    }
+  /** Returns health, counters and lag at once, as data for JSON. */
+  stats(): ConsumerStats {
+    return this.#lag.stats();
+  }
+
+  /** Holds back a partition's records. Returns false if this member does not have it. */
+  pause(topic: string, partition: number): boolean {
+    return this.#change("pause", topic, partition, (holding) => this.#inbox.pause(holding));
+  }
+
+  /** Ends a pause. It also ends when the partition moves or the group is reset. */
+  resume(topic: string, partition: number): boolean {
+    return this.#change("resume", topic, partition, (holding) => this.#inbox.resume(holding));
+  }
+
+  /** Continues a partition at an offset. The group's committed position never moves back. */
+  seek(topic: string, partition: number, offset: number): boolean {
+    check.offset("the offset", offset);
+    this.#refuseInTransactions("seek");
+    return this.#change("seek", topic, partition, (holding) => this.#inbox.seek(holding, offset));
+  }
+
+  #change(method: string, topic: string, partition: number, how: (holding: Holding) => void): boolean {
+    check.name("the topic", topic);
+    check.index("the partition", partition);
+    const { subscription, hasLeft } = this.#member;
+    if (!subscription.hasStarted)
+      subscription.warn(`${method} has no effect before the loop; use the option onAssigned`);
+    const holding = this.#inbox.holdings.get(keyOf(topic, partition));
+    if (!holding || holding.revoked || hasLeft) return false;
+    how(holding);
+    subscription.notify();
+    return true;
   }
 
   #refuseInTransactions(method: string): void {
-    if (this.#transactional) throw new Error(`${method} would commit records without their transaction`);
-  }
-
-  async #requireDeadLetterTopic(name: string): Promise<void> {
-    if (this.subscription.inbox.terms.membership?.topics.includes(name)) {
-      throw new RangeError(`the dead letters in ${name} would be consumed again`);
-    }
-    await this.#producer.learn(name);
-  }
-
-  /** Returns whether the record is done. If not, its partition was paused or must move. */
-  async #handle(
-    handler: Handler,
-    record: ConsumedRecord,
-    chunk: Chunk,
-    { attempts, backoffMs, deadLetter }: RetryOptions & { attempts: number; backoffMs: number },
-  ): Promise<boolean> {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        await handler(record);
-        return true;
-      } catch (error) {
-        if (attempt >= attempts) {
-          await this.#giveUp(record, attempt, String(error), deadLetter);
-          return true;
-        }
-      }
-      if (await this.subscription.until(() => chunk.interrupted, backoffMs)) return false;
-      backoffMs = Math.max(backoffMs, Math.min(2 * backoffMs, MAX_BACKOFF_MS));
-    }
-  }
-
-  async #giveUp(record: ConsumedRecord, attempts: number, error: string, deadLetter?: string): Promise<void> {
-    if (deadLetter !== undefined) {
-      const { read } = new TextEncoder().encodeInto(error, new Uint8Array(MAX_ERROR_BYTES));
-      const origin = {
-        "taffrail-origin-topic": record.topic,
-        "taffrail-origin-partition": String(record.partition),
-        "taffrail-origin-offset": String(record.offset),
-        "taffrail-origin-timestamp": String(record.timestampMs),
-        "taffrail-origin-group": this.subscription.inbox.terms.membership?.groupId ?? "",
-        "taffrail-attempts": String(attempts),
-        "taffrail-error": error.slice(0, read),
-      };
-      const headers = [
-        ...record.headers.filter(([name]) => !Object.hasOwn(origin, name)),
-        ...Object.entries(origin),
-      ];
-      await this.#producer.send(deadLetter, prepare({ key: record.key, value: record.value, headers }));
-    }
-    const name = `${record.topic}-${record.partition}@${record.offset}`;
-    const outcome = deadLetter === undefined ? "is skipped" : `is now in ${deadLetter}`;
-    this.subscription.warn(`${name} failed ${attempts} times, and ${outcome}: ${JSON.stringify(error)}`);
+    if (this.#form === "transactions")
+      throw new Error(`${method} would commit records without their transaction`);
   }
 }

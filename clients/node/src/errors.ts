@@ -40,8 +40,8 @@ export function withOutcome(error: TaffrailError, maybeStored: boolean): Taffrai
   return new TaffrailError(details, code, reason, metadata, maybeStored, retryAfterMs);
 }
 
-export function closed(): TaffrailError {
-  return new TaffrailError("the client is closed", "FAILED_PRECONDITION", "CLIENT_CLOSED");
+export function closed(what = "client"): TaffrailError {
+  return new TaffrailError(`the ${what} is closed`, "FAILED_PRECONDITION", "CLIENT_CLOSED");
 }
 
 /** Returns whether the same request may succeed later, perhaps at another broker. */
@@ -79,7 +79,7 @@ export function fromStatus(status: Status): TaffrailError {
 
 export function fromCall(failure: ServiceError, address: string): TaffrailError {
   const [details] = failure.metadata.get("grpc-status-details-bin");
-  return details instanceof Uint8Array
+  return Buffer.isBuffer(details)
     ? fromStatus(fromBinary(StatusSchema, details))
     : new TaffrailError(`${address}: ${failure.details}`, Code[failure.code] ?? "UNKNOWN");
 }

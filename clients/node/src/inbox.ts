@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { clone, create, type MessageInitShape } from "@bufbuild/protobuf";
+import { clone, type MessageInitShape } from "@bufbuild/protobuf";
 import {
   type AssignmentChanges,
   type ConsumeOpen,
@@ -7,105 +7,46 @@ import {
   type ConsumeRequestSchema,
   type ConsumeResponse,
   type GroupPosition,
-  GroupPositionSchema,
 } from "./generated/taffrail/v1/group_service_pb.js";
+import { WrongUse } from "./checks.js";
+import { type Chunk, Holding, isAfter, keyOf, type Position, positionAfter, positionOf } from "./holding.js";
+import { Stamp } from "./origin.js";
 import type { ConsumedRecord } from "./records.js";
 
 type Request = MessageInitShape<typeof ConsumeRequestSchema>;
 
-/** Offset of the next record, and the leader epoch of the one before it. */
-export interface Position {
-  offset: number;
-  epoch?: number;
-}
+/** Positions that the group must store. */
+export type Wanted = [Holding, Position][];
 
-function positionOf({ position }: GroupPosition): Position {
-  return { offset: Number(position?.offset ?? 0), epoch: position?.leaderEpoch };
-}
-
-/** Compares as the coordinator does: a later epoch counts before a higher offset. */
-export function isAfter(one: Position, other: Position): boolean {
-  if (one.epoch === undefined || other.epoch === undefined || one.epoch === other.epoch) {
-    return one.offset > other.offset;
-  }
-  return one.epoch > other.epoch;
-}
-
-export function keyOf(topic: string, partition: number): string {
-  return `${topic} ${partition}`;
-}
-
-/** Partition under one grant. Its positions are in the order in which a record passes them. */
-export class Holding {
-  readonly key: string;
-  received: Position;
-  taken: Position;
-  processed: Position;
-  stored: Position;
-  /** Not confirmed yet. */
-  seeks = 0;
-  paused = false;
-  revoked = false;
-  released = false;
-  /** While it is paused. */
-  held: Chunk[] = [];
-
-  constructor(readonly granted: GroupPosition) {
-    this.key = keyOf(granted.topic, granted.partition);
-    this.received = this.taken = this.processed = this.stored = positionOf(granted);
-  }
-
-  at({ offset, epoch }: Position): GroupPosition {
-    const { topic, partition, topicId, grant } = this.granted;
-    const position = { offset: BigInt(offset), leaderEpoch: epoch };
-    return create(GroupPositionSchema, { topic, partition, topicId, grant, position });
-  }
-}
-
-/** Records of one response. */
-export class Chunk {
-  /** Records that the application has got, and finished. */
-  given = 0;
-  done = 0;
-  /** The application must return the chunk after the current record. */
-  interrupted = false;
-  /** A seek has replaced its positions. */
-  void = false;
-
-  constructor(
-    readonly holding: Holding,
-    readonly records: ConsumedRecord[],
-    readonly start: Position,
-    readonly end: Position,
-  ) {}
-
-  position(count: number): Position {
-    if (count === this.records.length) return this.end;
-    const last = this.records[count - 1];
-    return last ? { offset: last.offset + 1, epoch: last.leaderEpoch } : this.start;
-  }
-
-  /** Returns the position that a transaction commits for the given records. */
-  span(): GroupPosition {
-    // After an unclean election, the first record can be the lower one.
-    const ends = [this.holding.processed.offset, this.records[0]?.offset ?? this.end.offset];
-    const [fromOffset, gapEndOffset] = [BigInt(Math.min(...ends)), BigInt(Math.max(...ends))];
-    return { ...this.holding.at(this.position(this.given)), fromOffset, gapEndOffset };
-  }
+/** Receiver of the events after which records are repeated. */
+export interface Observer {
+  lost(holdings: Holding[]): void;
+  releasedUncommitted(holdings: Holding[]): void;
 }
 
 /** Decisions of a client of Consume, with or without a group (PROTOCOL.md). No I/O. */
 export class Inbox {
   readonly holdings = new Map<string, Holding>();
-  current?: Chunk;
+  /** Partitions that are revoked, and not released yet. */
+  readonly revoking = new Set<Holding>();
+  /** If true, only `release` releases a partition, so that the application can commit first. */
+  defersReleases = false;
+  readonly #starting = new Set<Holding>();
+  readonly #lost = new Set<Holding>();
+  /** Partitions that may have queued chunks, in the order of their turns. */
+  readonly #turns = new Set<Holding>();
+  /** Partitions of which the application may have chunks. */
+  readonly #lending = new Set<Holding>();
+  /** Of all partitions that the application has not paused. Exact after each turn. */
+  #bytes = 0;
   #leaving = false;
-  #queue: Chunk[] = [];
   /** Undefined while there is no stream. The next one begins with the whole state. */
   #send?: (request: Request) => void;
 
   constructor(
     readonly terms: ConsumeOpen,
     public autoCommit: boolean,
+    private readonly observer?: Observer,
   ) {}
 
   // The stream
@@ -120,7 +61,9 @@ export class Inbox {
     if (open.membership) {
       open.membership.owned = taken;
       first.commits = all.map((each) => each.at(each.processed));
-      first.paused = all.filter((each) => each.paused).map((each) => each.granted);
+      first.paused = all
+        .filter((each) => (each.pausedAtBroker = this.#needsPause(each)))
+        .map((each) => each.granted);
       first.released = all.filter((each) => each.released).map((each) => each.at(each.processed));
     } else if (open.reader && all.length > 0) {
       [open.reader.start, open.reader.positions] = [undefined, taken];
@@ -131,11 +74,18 @@ export class Inbox {
 
   /** Discards the buffer, because the next stream must confirm the ownership first. */
   disconnect(): void {
-    [this.#send, this.#queue] = [undefined, []];
-    this.holdings.forEach((each) => ([each.held, each.received, each.seeks] = [[], each.taken, 0]));
+    this.#send = undefined;
+    for (const each of this.holdings.values()) {
+      each.clearQueue();
+      [each.received, each.seeks, each.pausedAtBroker] = [each.taken, 0, false];
+    }
+    this.#regulateAll();
   }
 
-  onResponse({ joined, changes, committed, sought, next }: ConsumeResponse, records: ConsumedRecord[]): void {
+  onResponse(
+    { joined, changes, committed, sought, next, highWatermark }: ConsumeResponse,
+    records: ConsumedRecord[],
+  ): void {
     if (joined && this.terms.membership) this.terms.membership.memberId = joined.memberId;
     if (changes) this.#change(changes);
     this.#each(committed, (holding, position) => {
@@ -144,27 +94,32 @@ export class Inbox {
     });
     this.#each(sought, (holding) => holding.seeks--);
     this.#each(next ? [next] : [], (holding, end) => {
+      [holding.highWatermark, holding.hasFreshEnd] = [Number(highWatermark), true];
       if (holding.seeks > 0 || holding.revoked) return;
-      const start = holding.received;
-      const isInsideBatch = records[0] && records[0].offset < start.offset;
-      const wanted = isInsideBatch ? records.filter((record) => record.offset >= start.offset) : records;
-      this.#queue.push(new Chunk(holding, wanted, start, (holding.received = end)));
+      this.#turns.add(holding);
+      this.#resize(holding, holding.receive(records, end));
     });
   }
 
+  /** Called when the stream has ended with OK, which confirms all its commits. */
+  confirmAll(): void {
+    this.#send = undefined;
+    for (const each of this.holdings.values())
+      if (isAfter(each.processed, each.stored)) each.stored = each.processed;
+  }
+
   #change({ lost, revoked, assigned }: AssignmentChanges): void {
-    this.#each(lost, (holding) => {
-      this.#interrupt(holding);
-      this.holdings.delete(holding.key);
-    });
-    this.#each(revoked, (holding) => {
-      holding.revoked = true;
-      if (!this.#interrupt(holding)) this.#release(holding);
-    });
+    const gone = lost.flatMap((granted) => this.#find(granted) ?? []);
+    gone.forEach((holding) => this.#forget(holding));
+    if (gone.length > 0) this.observer?.lost(gone);
+    this.#each(revoked, (holding) => this.#revoke(holding));
     for (const granted of assigned) {
-      // A reader gets its partitions again on each stream.
-      if (!this.#find(granted))
-        this.holdings.set(keyOf(granted.topic, granted.partition), new Holding(granted));
+      if (this.#find(granted)) continue; // a reader gets its partitions again on each stream
+      const holding = new Holding(granted, this);
+      const former = this.holdings.get(holding.key);
+      if (former) this.#forget(former);
+      this.holdings.set(holding.key, holding);
+      this.#starting.add(holding);
     }
   }
 
@@ -180,70 +135,187 @@ export class Inbox {
     }
   }
 
-  holds(holding: Holding): boolean {
-    return this.holdings.get(holding.key) === holding;
+  // Partitions that come and go
+
+  get hasChanges(): boolean {
+    return this.#starting.size + this.revoking.size + this.#lost.size > 0;
   }
 
-  /** Returns whether the application is processing a record of the partition. */
-  #interrupt(holding: Holding): boolean {
-    return this.current?.holding === holding && (this.current.interrupted = true);
+  /** Returns the new partitions, except those whose former grant the application has not ended. */
+  startable(): Holding[] {
+    const busy = new Set([...this.#lost].map((each) => each.key));
+    return [...this.#starting].filter((each) => !each.revoked && !busy.has(each.key));
   }
 
-  #release(holding: Holding): void {
-    [holding.released, holding.taken] = [true, holding.processed];
+  /** Lets the application have the records of a new partition. */
+  start(holding: Holding): void {
+    holding.announced = true;
+    this.#starting.delete(holding);
+    if (holding.gone) this.#lost.add(holding);
+  }
+
+  /** Returns each lost partition once, when its records in progress have ended. */
+  takeLost(): Holding[] {
+    return [...this.#lost].filter((each) => each.lent.length === 0 && this.#lost.delete(each));
+  }
+
+  #revoke(holding: Holding): void {
+    holding.revoked = true;
+    holding.interrupt();
+    holding.clearQueue();
+    this.revoking.add(holding);
+    if (holding.lent.length === 0 && !this.defersReleases) this.release(holding);
+  }
+
+  release(holding: Holding): void {
+    if (!this.revoking.delete(holding)) return;
+    if (holding.isUncommitted) this.observer?.releasedUncommitted([holding]);
+    [holding.released, holding.announced] = [true, false];
+    holding.taken = holding.finished = holding.processed;
     this.#send?.({ released: [holding.at(holding.processed)] });
     this.#forgetIfStored(holding);
   }
 
   #forgetIfStored(holding: Holding): void {
-    if (holding.released && !isAfter(holding.processed, holding.stored)) this.holdings.delete(holding.key);
+    if (holding.released && !isAfter(holding.processed, holding.stored)) this.#forget(holding);
+  }
+
+  #forget(holding: Holding): void {
+    holding.gone = true;
+    holding.invalidate();
+    this.holdings.delete(holding.key);
+    [this.#starting, this.revoking, this.#turns].forEach((set) => set.delete(holding));
+    if (holding.announced) this.#lost.add(holding);
+  }
+
+  // Flow control
+
+  endTurn(): void {
+    this.holdings.forEach((each) => each.flow.endTurn());
+    this.#regulateAll();
+  }
+
+  /** Makes room in the broker's window, although the partitions' records are not finished. */
+  demand(holdings: Holding[]): void {
+    holdings.forEach((each) => each.flow.demand());
+    const grown = holdings.filter((each) => each.demanded !== each.received);
+    if (grown.length > 0)
+      this.#send?.({ consumed: grown.map((each) => each.at((each.demanded = each.received))) });
+    this.#regulate(holdings);
+  }
+
+  #resize(holding: Holding, bytes: number): void {
+    if (!holding.paused) this.#bytes += bytes;
+    this.#regulate([holding]);
+  }
+
+  #regulateAll(): void {
+    const all = [...this.holdings.values()];
+    this.#bytes = all.reduce((sum, each) => sum + (each.paused ? 0 : each.flow.bytes), 0);
+    this.#regulate(all);
+  }
+
+  #regulate(holdings: Holding[]): void {
+    const changed = holdings.filter((each) => !each.gone && each.pausedAtBroker !== this.#needsPause(each));
+    if (!this.#send || changed.length === 0) return;
+    const [paused, resumed]: [GroupPosition[], GroupPosition[]] = [[], []];
+    for (const each of changed) {
+      each.pausedAtBroker = !each.pausedAtBroker;
+      (each.pausedAtBroker ? paused : resumed).push(each.granted);
+    }
+    this.#send({ paused, resumed });
+  }
+
+  #needsPause(holding: Holding): boolean {
+    return holding.paused || !holding.flow.wantsMore(this.#bytes);
   }
 
   // The application
 
-  take(): Chunk | undefined {
-    for (let chunk; (chunk = this.#queue.shift());) {
-      const { holding } = chunk;
-      if (!this.holds(holding) || holding.revoked) continue;
-      if (!holding.paused) {
-        holding.taken = chunk.end;
-        return (this.current = chunk);
-      }
-      holding.held.push(chunk);
+  /** Returns the partitions that have chunks for the application, in the order of their turns. */
+  ready(): Holding[] {
+    return [...this.#turns].filter((holding) => this.#isReady(holding));
+  }
+
+  #isReady(holding: Holding): boolean {
+    // A chunk without records only moves the position past a gap.
+    while (holding.isOpen && holding.lent.length === 0 && holding.queue[0]?.records.length === 0) {
+      holding.lend();
+      this.advance(holding);
     }
+    if (holding.queue.length === 0) this.#turns.delete(holding);
+    return holding.isOpen && holding.queue.length > 0;
+  }
+
+  /** Lends a chunk of the partition whose turn it is. */
+  take(): Chunk | undefined {
+    for (const holding of this.#turns) if (this.#isReady(holding)) return this.lend(holding);
     return undefined;
   }
 
-  /** Takes the current chunk back. Its finished records are processed; the rest is queued. */
-  finish(): void {
-    const chunk = this.current;
-    this.current = undefined;
-    if (!chunk || !this.holds(chunk.holding)) return;
-    const { holding, records, done } = chunk;
-    if (!chunk.void) {
-      holding.taken = chunk.position(done);
-      if (done < records.length)
-        this.#queue.unshift(new Chunk(holding, records.slice(done), holding.taken, chunk.end));
-      if (!this.autoCommit) {
-        this.#send?.({ consumed: [holding.at(holding.taken)] });
-      } else if (done > 0 || records.length === 0) {
-        holding.processed = holding.taken;
-        this.#send?.({ commits: [holding.at(holding.taken)] });
-      }
-    }
-    if (holding.revoked) this.#release(holding);
+  lend(holding: Holding): Chunk | undefined {
+    this.#lending.add(holding);
+    return holding.lend();
   }
 
-  /** Commits all records that the application has got, and returns the positions. */
-  commit(): [Holding, Position][] {
-    const wanted: [Holding, Position][] = [];
-    for (const holding of this.holdings.values()) {
-      const chunk = this.current?.holding === holding && !this.current.void ? this.current : undefined;
-      holding.processed = chunk?.position(chunk.given) ?? holding.taken;
-      if (isAfter(holding.processed, holding.stored)) wanted.push([holding, holding.processed]);
+  /** Counts the finished records of the partition's lent chunks as processed. */
+  advance(holding: Holding): void {
+    const [before, bytes] = [holding.finished, holding.flow.bytes];
+    holding.collect();
+    if (holding.finished !== before) {
+      if (this.autoCommit) holding.processed = holding.finished;
+      this.#send?.({ [this.autoCommit ? "commits" : "consumed"]: [holding.at(holding.finished)] });
     }
-    if (wanted.length > 0) this.#send?.({ commits: wanted.map(([holding, to]) => holding.at(to)) });
+    this.#resize(holding, holding.flow.bytes - bytes);
+  }
+
+  /** Takes a partition's chunks back. Their unfinished records wait for its next turn. */
+  takeBack(holding: Holding): void {
+    if (!this.#lending.delete(holding)) return;
+    this.advance(holding);
+    holding.takeBack();
+    this.#turns.delete(holding);
+    if (holding.queue.length > 0) this.#turns.add(holding);
+    if (!this.defersReleases) this.release(holding);
+  }
+
+  /** Takes all chunks back. */
+  finish(): void {
+    this.#lending.forEach((holding) => this.takeBack(holding));
+  }
+
+  /** Asks the application to return its chunks after the current record. */
+  interrupt(): void {
+    this.#lending.forEach((holding) => holding.interrupt());
+  }
+
+  /** Commits all records that the application has got, or has finished. */
+  commit(scope: "given" | "done"): Wanted {
+    return this.#commit([...this.holdings.values()].map((holding) => [holding, holding.after(scope)]));
+  }
+
+  /** Commits up to a record. Returns nothing if the record's grant has ended, or a seek has followed it. */
+  commitRecord(record: ConsumedRecord): Wanted | undefined {
+    const origin = Stamp.read(record);
+    if (origin?.owner !== this)
+      throw new WrongUse("commit needs a record that this consumer has given, and not a copy");
+    const { holding } = origin;
+    return holding.origin === origin && !holding.released
+      ? this.#commit([[holding, positionAfter(record)]])
+      : undefined;
+  }
+
+  #commit(positions: Wanted): Wanted {
+    for (const [holding, to] of positions) if (isAfter(to, holding.processed)) holding.processed = to;
+    const wanted = positions.filter(([holding, to]) => isAfter(to, holding.stored));
+    if (wanted.length > 0)
+      this.#send?.({ commits: wanted.map(([holding]) => holding.at(holding.processed)) });
     return wanted;
+  }
+
+  /** Returns the partitions of a member whose finished records wait for a commit by hand. */
+  uncommitted(): Holding[] {
+    return this.terms.membership ? [...this.holdings.values()].filter((each) => each.isUncommitted) : [];
   }
 
   /** Notes that a transaction has committed the given records of the chunk. */
@@ -251,7 +323,7 @@ export class Inbox {
     const { holding, given } = chunk;
     const end = chunk.position(given);
     chunk.done = given;
-    if (!this.holds(holding)) return;
+    if (holding.gone) return;
     holding.processed = holding.stored = end;
     this.#send?.({ commits: [holding.at(end)] });
   }
@@ -261,36 +333,34 @@ export class Inbox {
    * The others keep their records, so an input that always fails cannot starve them.
    */
   rewind(): void {
-    const holding = this.current?.holding;
-    this.current = undefined;
-    if (!holding || !this.holds(holding)) return;
-    holding.revoked = true;
-    this.#release(holding);
+    for (const holding of this.#lending) if (!holding.gone) this.#revoke(holding);
+    this.finish();
   }
 
   pause(holding: Holding): void {
     holding.paused = true;
-    this.#interrupt(holding);
-    this.#send?.({ paused: [holding.granted] });
+    holding.interrupt();
+    this.#regulate([holding]);
   }
 
   resume(holding: Holding): void {
-    [holding.paused, holding.held, this.#queue] = [false, [], [...holding.held, ...this.#queue]];
-    this.#send?.({ resumed: [holding.granted] });
+    holding.paused = false;
+    this.#regulate([holding]);
   }
 
   seek(holding: Holding, offset: number): void {
-    if (this.current && this.#interrupt(holding)) this.current.void = true;
-    this.#queue = this.#queue.filter((chunk) => chunk.holding !== holding);
-    holding.held = [];
-    holding.received = holding.taken = holding.processed = { offset };
+    holding.moveTo(offset);
     if (this.#send) holding.seeks++;
     this.#send?.({ seek: [holding.at(holding.taken)] });
+    this.#regulate([holding]);
   }
 
   leave(): void {
     this.finish();
+    const uncommitted = this.uncommitted();
+    if (uncommitted.length > 0) this.observer?.releasedUncommitted(uncommitted);
     this.#leaving = true;
     this.#send?.({ leave: true });
+    this.#send = undefined;
   }
 }

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-export { Client, connect } from "./client.js";
-export { Consumer, Reader } from "./consumer.js";
+export { Client } from "./client.js";
+export { connect } from "./connect.js";
+export { Consumer } from "./consumer.js";
+export { Reader } from "./reader.js";
 export { TaffrailError } from "./errors.js";
+export { RetryLater } from "./policy.js";
+export { traceContext } from "./tracing.js";
 export { Transaction, TransactionalProducer } from "./transaction.js";
-export type { ConsumedRecord, Data, NewRecord, Stored } from "./records.js";
+export type { ClientStats, ConsumerStats, PartitionStats } from "./stats.js";
+export type * from "./records.js";
 export type * from "./options.js";

@@ -1,21 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
+import type { Data, PartitionOffset, TopicPartition } from "./records.js";
+
 /** Ends a wait early, with the signal's reason. */
 export interface Abortable {
   signal?: AbortSignal;
 }
 
-/** Files for a secured cluster. Any of them turns TLS on. They are read for each new connection. */
+/** Credentials for a secured cluster. Any of them turns TLS on. Files are read for each new connection. */
 export interface Credentials {
   /** PEM with the CAs of the brokers. Default: those that Node trusts. */
   tlsCa?: string;
   tlsCert?: string;
   tlsKey?: string;
   tokenFile?: string;
+  /** Contents instead of the file `tlsCa`, and likewise for the next two. */
+  tlsCaPem?: Data;
+  tlsCertPem?: Data;
+  tlsKeyPem?: Data;
+  /** Called for each new connection, so it should cache. After a failure or 8 s, it is called again. */
+  token?: () => string | Promise<string>;
 }
 
 export interface Settings {
   /** Default: "none". Consumers read batches of every codec. */
-  compression: "none" | "gzip";
+  compression: "none" | "gzip" | "zstd";
   /** Size before compression at which a batch is sent. Default: 64 KiB. */
   batchBytes: number;
   /** Time that a batch waits for more records. Default: 5. */
@@ -35,6 +43,10 @@ export interface Settings {
 export interface ConnectOptions extends Partial<Settings>, Credentials, Abortable {
   /** Name of a profile of the command line. With it, the variables are ignored. */
   profile?: string;
+  /** Label of this client's members in their groups. Default: "taffrail-node". */
+  clientId?: string;
+  /** If false, `connect` needs no broker. Records are buffered, and consumers wait. Default: true. */
+  waitForBroker?: boolean;
 }
 
 /** An end of the log, a time, an offset, or -n for the last n records of each partition. */
@@ -63,7 +75,17 @@ export interface ReadOptions {
   signal?: AbortSignal;
 }
 
-export interface ConsumeOptions {
+/** Callbacks of a member. None runs beside a handler of its partitions. An error ends the consumer. */
+export interface AssignmentListener {
+  /** Called before the first record. It may return offsets to start at, or throw `RetryLater`. */
+  onAssigned?: (partitions: TopicPartition[]) => PartitionOffset[] | void | Promise<PartitionOffset[] | void>;
+  /** Called before the member releases partitions, also at its end. `commit` works inside it. */
+  onRevoked?: (partitions: TopicPartition[]) => unknown;
+  /** Called when partitions may have other owners already. */
+  onLost?: (partitions: TopicPartition[]) => unknown;
+}
+
+export interface ConsumeOptions extends AssignmentListener {
   group: string;
   /** Start of the group in topics that it has never read; not an offset. Default: "earliest". */
   start?: Start;
@@ -80,12 +102,36 @@ export interface ConsumeOptions {
 }
 
 export interface RetryOptions {
-  /** In all. Default: 3. */
+  /**
+   * "retry" keeps trying. The others apply after the last attempt; "stop" rejects with the handler's error.
+   * Default: "deadLetter" if there is such a topic. Otherwise "retry", but "skip" in `run`.
+   */
+  onFailure?: "retry" | "stop" | "deadLetter" | "skip";
+  /** In all; not with "retry". Default: 3. */
   attempts?: number;
   /** Before the second attempt, and doubled for each further one. Default: 1,000. */
   backoffMs?: number;
-  /** Topic that stores a record after its last attempt. Without one, it is logged and skipped. */
+  /** Topic that stores a record after its last attempt. */
   deadLetter?: string;
+}
+
+export interface ProcessOptions extends RetryOptions {
+  /** Handlers that run at once. Records of one key and partition keep their order. Default: 1. */
+  concurrency?: number;
+}
+
+export interface BatchOptions extends RetryOptions {
+  /** Default: 500. */
+  maxRecords?: number;
+  /** Time that a batch waits for more records after its first one. Default: 1,000. */
+  maxWaitMs?: number;
+}
+
+export interface PollOptions extends Abortable {
+  /** Default: 500. */
+  maxRecords?: number;
+  /** Time after which the list is returned, even if it is empty. Default: 1,000. */
+  timeoutMs?: number;
 }
 
 export interface TransactionOptions {

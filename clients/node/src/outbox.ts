@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { murmur2, type Prepared, RecordsWriter } from "./codec.js";
+import type { Codec } from "./compression.js";
 import {
   backoffMs,
   fromStatus,
@@ -13,10 +14,14 @@ import {
 import type { ProduceRequestSchema, ProduceResponse } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Settings } from "./options.js";
 import type { Stored } from "./records.js";
+import { sampledTrace, type TraceHeaders } from "./tracing.js";
 
 export const BATCH_HEADER_BYTES = 94;
 const MAX_IN_FLIGHT = 32; // a broker remembers the offsets of so many batches
 const STALL_MS = 15_000; // an open slot gets a response at least every 10 s
+const SEAL_MS = 1_000; // after the linger, because the records of a batch share one time limit
+
+export type OutboxSettings = Settings & { codec?: Codec };
 
 export type Request = MessageInitShape<typeof ProduceRequestSchema>;
 
@@ -41,9 +46,19 @@ export class Batch {
   expectedOffset?: bigint;
   sequence?: number;
   payload?: ReturnType<RecordsWriter["finish"]>;
+  trace?: TraceHeaders;
+  /** Time by which the first `#dated` records had been added. */
+  youngest: number;
+  #dated = 1;
 
   constructor(readonly created: number) {
+    this.youngest = created;
     this.stored = new Promise((resolve) => (this.settle = resolve));
+  }
+
+  /** Dates the records since the last call. That saves reading the clock for each. */
+  date(now: number): void {
+    if (this.count > this.#dated) [this.youngest, this.#dated] = [now, this.count];
   }
 }
 
@@ -85,6 +100,13 @@ class Writer {
     public identity: Identity | undefined,
   ) {}
 
+  /** Returns the youngest batch that fails if the oldest does: those that may be stored fail together. */
+  lastToFailWithOldest(): Batch | undefined {
+    let last = Math.max(0, this.sent - 1);
+    while (this.queue[last + 1]?.maybeStored) last++;
+    return this.queue[last];
+  }
+
   renumberFrom(sequence: number): void {
     this.nextSequence = sequence;
     this.queue.forEach((batch) => (batch.sequence = undefined));
@@ -97,6 +119,7 @@ export class Outbox {
   /** Writers with batches. */
   readonly active = new Set<Writer>();
   buffered = 0;
+  acknowledged = 0;
   identity?: Identity;
   needsEpoch = true;
   readonly #slots = new Map<number, Writer>();
@@ -104,7 +127,10 @@ export class Outbox {
   #heard = 0;
   #error?: TaffrailError;
 
-  constructor(private readonly settings: Settings) {}
+  constructor(
+    private readonly settings: OutboxSettings,
+    private readonly onFailure?: (topic: string, count: number, error: TaffrailError) => void,
+  ) {}
 
   // Records
 
@@ -120,9 +146,7 @@ export class Outbox {
   add(topic: Topic, record: Prepared, partition: number | undefined, now: () => number): Batch {
     const limit = Math.min(this.settings.batchBytes, topic.maxBytes);
     const isKeyless = partition === undefined && !record.key;
-    partition ??= record.key
-      ? (murmur2(record.key) & 0x7fffffff) % topic.partitionCount
-      : keyless(topic, limit - record.size);
+    partition ??= partitionOf(topic, record, limit);
     const writer = this.#writer(topic, partition);
     let batch = writer.queue.at(-1);
     if (!batch || batch.sealed || batch.size + record.size > limit) batch = this.#openBatch(writer, now());
@@ -162,9 +186,15 @@ export class Outbox {
   #append(batch: Batch, record: Prepared): void {
     if (batch.count++ === 0) batch.baseMs = record.timeMs;
     batch.writer.add(record, record.timeMs - batch.baseMs);
+    if (record.headers.length > 0) batch.trace ??= sampledTrace(record);
     batch.maxMs = Math.max(batch.maxMs, record.timeMs);
     batch.size += record.size;
     this.buffered += record.size;
+  }
+
+  /** Returns whether all batches only wait for more records. */
+  isLingering(): boolean {
+    return [...this.active].every((writer) => writer.maxInFlight > 0 && writer.sent === 0);
   }
 
   pending(): Batch[] {
@@ -210,8 +240,10 @@ export class Outbox {
     for (const batch of writer.queue.slice(writer.sent, writer.maxInFlight)) {
       const lingered = batch.awaited || now >= batch.created + this.settings.lingerMs;
       if (!batch.sealed && (writer.sent || !lingered)) return;
+      // Each further batch in flight would postpone the failure of the oldest one.
+      if (writer.sent && !batch.maybeStored && this.#isOverdue(writer.queue[0], now)) return;
       batch.sealed = true;
-      batch.payload ??= batch.writer.finish(this.settings.compression === "gzip");
+      batch.payload ??= batch.writer.finish(this.settings.codec);
       if (batch.sequence === undefined) {
         batch.sequence = writer.nextSequence;
         writer.nextSequence = (writer.nextSequence + batch.count) % 2 ** 31;
@@ -226,7 +258,12 @@ export class Outbox {
         baseTimestampMs: BigInt(batch.baseMs),
         maxTimestampMs: BigInt(batch.maxMs),
       };
-      yield { slot: writer.slot, expectedBaseOffset: batch.expectedOffset, batches: [encoded] };
+      yield {
+        slot: writer.slot,
+        expectedBaseOffset: batch.expectedOffset,
+        batches: [encoded],
+        ...batch.trace,
+      };
     }
   }
 
@@ -244,7 +281,9 @@ export class Outbox {
       if (!acked) continue;
       [acked.sent, acked.failures, acked.error] = [acked.sent - 1, 0, undefined];
       const offset = ack.baseOffset === undefined ? undefined : Number(ack.baseOffset);
-      this.#remove(acked).settle({ topic: acked.topic.name, partition: acked.partition, offset });
+      const batch = this.#remove(acked);
+      this.acknowledged += batch.count;
+      batch.settle({ topic: acked.topic.name, partition: acked.partition, offset });
     }
     if (writer && closed) this.#onClosed(writer, fromStatus(closed), now);
   }
@@ -279,7 +318,11 @@ export class Outbox {
     const timeoutMs = this.settings.deliveryTimeoutMs;
     for (const writer of this.active) {
       stalled ||= writer.failures > 0 && now - writer.failingSince > STALL_MS;
-      while (writer.queue[0] && now - writer.queue[0].created > timeoutMs) {
+      for (const batch of writer.queue) {
+        batch.date(now);
+        batch.sealed ||= now - batch.created >= this.settings.lingerMs + SEAL_MS;
+      }
+      while (this.#isOverdue(writer.lastToFailWithOldest(), now)) {
         if (writer.sent) this.#detach(writer, true);
         const cause = (writer.error ?? this.#error)?.message ?? "the broker does not answer";
         const message = `not acknowledged within ${timeoutMs} ms: ${cause}`;
@@ -287,6 +330,10 @@ export class Outbox {
       }
     }
     return stalled || this.needsEpoch;
+  }
+
+  #isOverdue(batch: Batch | undefined, now: number): boolean {
+    return batch !== undefined && now - batch.youngest > this.settings.deliveryTimeoutMs;
   }
 
   // Failures
@@ -314,7 +361,9 @@ export class Outbox {
 
   #fail(writer: Writer, error: TaffrailError): void {
     const batch = this.#remove(writer);
-    batch.settle(Promise.reject(withOutcome(error, batch.maybeStored)));
+    const failure = withOutcome(error, batch.maybeStored);
+    batch.settle(Promise.reject(failure));
+    this.onFailure?.(writer.topic.name, batch.count, failure);
   }
 
   #remove(writer: Writer): Batch {
@@ -324,6 +373,10 @@ export class Outbox {
     batch.sealed = true;
     return batch;
   }
+}
+
+export function partitionOf(topic: Topic, { key, size }: Prepared, batchBytes: number): number {
+  return key ? (murmur2(key) & 0x7fffffff) % topic.partitionCount : keyless(topic, batchBytes - size);
 }
 
 /** Fills one batch up to a size, and then moves to the next partition that works (KIP-480). */

@@ -1,55 +1,63 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Prepared } from "./codec.js";
-import { ATTEMPT_MS, type Channel, type Connection } from "./connection.js";
-import { asFailure, backoffMs, closed, TaffrailError, withOutcome } from "./errors.js";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { Admission, type Entry, shifted } from "./admission.js";
+import type { Channel } from "./channel.js";
+import { copied, type Prepared, RecordsWriter } from "./codec.js";
+import { loadCodec } from "./compression.js";
+import { ATTEMPT_MS, type Connection } from "./connection.js";
+import { asFailure, backoffMs, closed, isPassing, TaffrailError, withOutcome } from "./errors.js";
 import { AdminService } from "./generated/taffrail/v1/admin_service_pb.js";
 import { LogService, Partitioner } from "./generated/taffrail/v1/log_service_pb.js";
-import type { Settings } from "./options.js";
-import { BATCH_HEADER_BYTES, Outbox, type Request, type Topic } from "./outbox.js";
+import { Outage } from "./log.js";
+import { type Batch, Outbox, type OutboxSettings, partitionOf, type Request, type Topic } from "./outbox.js";
 import type { Stored } from "./records.js";
-import { onAbort, Signal } from "./waiting.js";
+import type { ClientStats } from "./stats.js";
+import { unlessAborted } from "./waiting.js";
 
-const FRESH_MS = 1_000; // age of a topic's description up to which it may refuse a record
-const REQUEST_OVERHEAD_BYTES = 400; // at most, beside its records
+const REQUEST_OVERHEAD_BYTES = 400; // at most, beside its records and its trace
+const TURN_MS = 20; // after which a loop of sends gives way to the event loop
+const LONG_LINGER_MS = 1_000;
 const now = (): number => performance.now();
-
-/** Records that wait for the description of their topic, or for room in the buffer. */
-interface Waiting {
-  size: number;
-  partition: number | undefined;
-  since: number;
-  add: (topic: Topic) => Promise<Stored>;
-  settle: (outcome: Promise<Stored>) => void;
-  outcome?: Promise<Stored>;
-}
 
 /** Sender of an Outbox on one Produce stream. */
 export class Producer {
+  /** First failure of a record whose caller had stopped waiting. */
+  unreported?: TaffrailError;
   readonly #outbox: Outbox;
-  readonly #waiting = new Map<string, Set<Waiting>>(); // by topic, in the order of the calls
+  readonly #admission: Admission;
+  readonly #outage: Outage;
   readonly #describing = new Set<string>();
-  readonly #room = new Signal();
   #stream?: { channel: Channel; send: (request: Request) => void };
   #streaming?: Promise<void>;
   #timer?: NodeJS.Timeout;
   #watch?: NodeJS.Timeout;
   #pumpQueued = false;
   #accepting = true;
+  #failed = 0;
+  #turnEnd = 0;
 
   constructor(
     private readonly connection: Connection,
-    private readonly settings: Settings,
+    settings: OutboxSettings,
   ) {
-    this.#outbox = new Outbox(settings);
+    const dropped = this.#dropped.bind(this);
+    this.#outbox = new Outbox(settings, dropped);
+    this.#admission = new Admission(this.#outbox, settings, (name) => void this.#describe(name), dropped);
+    this.#outage = new Outage("the producer", connection.log);
   }
 
   send(name: string, record: Prepared, partition?: number, signal?: AbortSignal): Promise<Stored> {
-    return this.#submit(name, record.size, partition, signal, (topic) => {
-      const batch = this.#outbox.add(topic, record, partition, now);
-      const index = batch.count - 1;
-      if (index === 0) this.#pumpSoon();
-      return storedAt(batch.stored, index);
-    });
+    this.#requireOpen(signal);
+    const topic = this.#admission.pass(name, record.size, partition);
+    if (!topic) return this.#sendLater(name, copied(record), partition, signal);
+    const batch = this.#outbox.add(topic, record, partition, now);
+    if (batch.count === 1) this.#pumpSoon();
+    return this.#outcome(storedAt(batch.stored, batch.count - 1), signal);
+  }
+
+  #sendLater(name: string, record: Prepared, partition?: number, signal?: AbortSignal): Promise<Stored> {
+    const add = (topic: Topic): Batch => this.#outbox.add(topic, record, partition, now);
+    return this.#enqueue(name, { count: 1, size: record.size, partition, add }, signal);
   }
 
   append(
@@ -60,91 +68,86 @@ export class Producer {
     signal?: AbortSignal,
   ): Promise<Stored> {
     const size = records.reduce((sum, record) => sum + record.size, 0);
-    return this.#submit(name, size, partition, signal, (topic) => {
-      this.#pumpSoon();
-      return this.#outbox.addAll(topic, records, partition, offset, now()).stored;
-    });
+    const kept = this.#admission.pass(name, size, partition) ? records : records.map(copied);
+    const add = (topic: Topic): Batch => this.#outbox.addAll(topic, kept, partition, offset, now());
+    return this.#enqueue(name, { count: records.length, size, partition, add }, signal);
   }
 
-  #submit(
-    name: string,
-    size: number,
-    partition: number | undefined,
-    signal: AbortSignal | undefined,
-    add: Waiting["add"],
-  ): Promise<Stored> {
+  /** Like `send`, but compresses a record that is too large for its topic, which must be known. */
+  async sendToFit(name: string, record: Prepared): Promise<Stored> {
+    if (record.size <= (this.#outbox.topics.get(name)?.maxBytes ?? 0)) return this.send(name, record);
+    const writer = new RecordsWriter();
+    writer.add(record, 0);
+    const payload = writer.finish(await loadCodec("zstd"));
+    const add = (topic: Topic): Batch => {
+      const batch = this.#outbox.addAll(topic, [record], partitionOf(topic, record, 0), undefined, now());
+      return Object.assign(batch, { payload });
+    };
+    return this.#enqueue(name, { count: 1, size: payload.records.length, add });
+  }
+
+  #requireOpen(signal?: AbortSignal): void {
     signal?.throwIfAborted();
     if (!this.#accepting) throw closed();
-    const topic = this.#outbox.topics.get(name);
-    if (
-      topic &&
-      !topic.gone &&
-      !this.#waiting.has(name) &&
-      !refusal(topic, size, partition) &&
-      this.#hasRoom(size)
-    ) {
-      return add(topic);
-    }
-    const queue = this.#waiting.get(name) ?? new Set();
-    const waiting: Waiting = { size, partition, since: now(), add, settle: () => {} };
-    waiting.outcome = new Promise((resolve) => {
-      const forget = onAbort(signal, () => this.#reject(name, waiting, signal?.reason));
-      waiting.settle = (outcome) => {
-        forget();
-        resolve(outcome);
-      };
-    });
-    this.#waiting.set(name, queue.add(waiting));
-    if (queue.size === 1) this.#admit(name);
+  }
+
+  #enqueue(name: string, entry: Entry, signal?: AbortSignal): Promise<Stored> {
+    this.#requireOpen(signal);
     this.#keepTime();
-    return waiting.outcome;
+    this.#pumpSoon();
+    return this.#outcome(this.#admission.enqueue(name, entry, signal), signal);
   }
 
-  #hasRoom(size: number): boolean {
-    return this.#outbox.buffered === 0 || this.#outbox.buffered + size <= this.settings.bufferBytes;
+  #outcome(stored: Promise<Stored>, signal?: AbortSignal): Promise<Stored> {
+    if (!signal) return stored;
+    stored.catch((error) => {
+      if (signal.aborted && error !== signal.reason) this.unreported ??= asFailure(error);
+    });
+    return unlessAborted(stored, signal);
   }
 
-  /** Moves waiting records into the buffer, as far as they can go. */
-  #admit(name: string): void {
-    for (const waiting of this.#waiting.get(name) ?? []) {
-      const topic = this.#outbox.topics.get(name);
-      const refused = topic && refusal(topic, waiting.size, waiting.partition);
-      if (!topic || topic.gone || (refused && now() - topic.described > FRESH_MS))
-        return this.#describe(name);
-      if (refused) this.#reject(name, waiting, refused);
-      else if (this.#hasRoom(waiting.size)) this.#settle(name, waiting, waiting.add(topic));
-      else return;
-    }
+  #dropped(topic: string, count: number, { reason, message, maybeStored }: TaffrailError): void {
+    this.#failed += count;
+    this.connection.lastError = message;
+    const which = `records for topic ${topic}${maybeStored ? ", which may be stored" : ""}`;
+    this.connection.log.tally(`${which} ${reason}`, count, (sum) => `dropped ${sum} ${which}: ${message}`);
   }
 
-  #reject(name: string, waiting: Waiting, error: unknown): void {
-    this.#settle(name, waiting, Promise.reject(error as Error));
+  /** Keeps later records of a topic waiting until a promise has settled. */
+  holdUntil(name: string, event: Promise<unknown>): void {
+    const release = this.#admission.hold(name);
+    void event.then(release, release).then(() => this.#pumpSoon());
   }
 
-  #settle(name: string, waiting: Waiting, outcome: Promise<Stored>): void {
-    const queue = this.#waiting.get(name);
-    if (queue?.delete(waiting) && queue.size === 0) this.#waiting.delete(name);
-    waiting.settle(outcome);
-    this.#room.notify();
-  }
-
-  #describe(name: string): void {
+  async #describe(name: string): Promise<void> {
     if (this.#describing.has(name)) return;
     this.#describing.add(name);
-    this.learn(name)
-      .finally(() => this.#describing.delete(name))
-      .then(
-        () => this.#admit(name),
-        (error) => this.#waiting.get(name)?.forEach((waiting) => this.#reject(name, waiting, error)),
-      );
+    await this.learn(name, () => this.#admission.has(name)).catch((error) =>
+      this.#admission.fail(asFailure(error), name),
+    );
+    this.#describing.delete(name);
+    this.#pump();
   }
 
-  /** Asks for the description of a topic. Rejects if it does not exist. */
-  async learn(name: string): Promise<void> {
-    const { topic } = await this.connection.call(AdminService.method.describeTopic, {
-      topic: name,
-      pageSize: 1,
-    });
+  /** Asks for the description of a topic, as long as it is needed. Rejects if it does not exist. */
+  async learn(name: string, isNeeded: () => boolean, signal?: AbortSignal): Promise<void> {
+    for (let failures = 1; isNeeded(); failures++) {
+      const error = await this.connection
+        .use((channel) => this.#learn(channel, name), signal)
+        .catch(asFailure);
+      if (!error) return this.#outage.reached(now());
+      if (!isPassing(error)) throw error;
+      this.#outage.failed(error, now());
+      await this.connection.sleep(backoffMs(failures, error), signal);
+    }
+  }
+
+  async #learn(channel: Channel, name: string): Promise<undefined> {
+    const { topic } = await channel.unary(
+      AdminService.method.describeTopic,
+      { topic: name, pageSize: 1 },
+      ATTEMPT_MS,
+    );
     if (topic?.partitioner !== Partitioner.MURMUR2) {
       throw new TaffrailError(
         `topic ${name} has a partitioner that is newer than this package`,
@@ -156,18 +159,25 @@ export class Producer {
   }
 
   async ready(): Promise<void> {
-    while (this.#waiting.size > 0) await this.#room.wait(1_000);
+    this.#requireOpen();
+    if (now() > this.#turnEnd) {
+      await nextTurn();
+      this.#turnEnd = now() + TURN_MS;
+    }
+    while (this.#admission.isFull) await this.#admission.room.wait(1_000);
+  }
+
+  /** Ends the linger of all batches, and returns them. */
+  hurry(): Batch[] {
+    const batches = this.#outbox.pending();
+    batches.forEach((batch) => (batch.awaited = true));
+    if (batches.length > 0) this.#pumpSoon();
+    return batches;
   }
 
   async flush(): Promise<void> {
-    const batches = this.#outbox.pending();
-    batches.forEach((batch) => (batch.awaited = true));
-    this.#pumpSoon();
-    const waiting = [...this.#waiting.values()].flatMap((queue) => [...queue]);
-    const promises = [
-      ...batches.map((batch) => batch.stored),
-      ...waiting.flatMap((each) => each.outcome ?? []),
-    ];
+    const batches = this.hurry();
+    const promises = [...batches.map((batch) => batch.stored), ...this.#admission.flush()];
     const failures = (await Promise.allSettled(promises)).flatMap((outcome) =>
       outcome.status === "rejected" && outcome.reason instanceof TaffrailError ? [outcome.reason] : [],
     );
@@ -178,15 +188,30 @@ export class Producer {
       );
   }
 
+  stats(): Omit<ClientStats, "healthy" | "lastError"> {
+    return {
+      sent: this.#outbox.acknowledged,
+      failed: this.#failed,
+      buffered: this.#outbox.pending().reduce((sum, batch) => sum + batch.count, this.#admission.records),
+      bufferedBytes: this.#outbox.buffered + this.#admission.bytes,
+    };
+  }
+
   refuseRecords(): void {
     this.#accepting = false;
   }
 
+  /** Fails all records with a final error. */
+  drop(error: TaffrailError): void {
+    this.#outbox.onStreamEnd(error);
+    this.#admission.fail(error);
+  }
+
   /** Fails the remaining records. The connection must be closed. */
   async stop(): Promise<void> {
-    this.#waiting.forEach((queue, name) => queue.forEach((waiting) => this.#reject(name, waiting, closed())));
+    this.refuseRecords();
+    this.drop(closed());
     await this.#streaming;
-    this.#outbox.onStreamEnd(closed());
     clearTimeout(this.#timer);
     clearTimeout(this.#watch);
   }
@@ -204,8 +229,8 @@ export class Producer {
 
   #pump(): void {
     clearTimeout(this.#timer);
-    this.#waiting.forEach((_, name) => this.#admit(name));
-    if (this.#outbox.active.size === 0) return;
+    this.#admission.admit();
+    if (this.#outbox.active.size === 0) return this.#stream?.channel.unref();
     this.#keepTime();
     this.#streaming ??= this.#keepStreaming().finally(() => {
       this.#streaming = undefined;
@@ -215,21 +240,22 @@ export class Producer {
     const { requests, due } = this.#outbox.take(now());
     const limit = Number(this.#stream.channel.headers.get("taffrail-parts")[0] ?? 0);
     inParts(requests, limit).forEach(this.#stream.send);
-    if (due < Infinity) this.#timer = setTimeout(() => this.#pump(), Math.max(1, due - now()));
+    if (due < Infinity)
+      this.#timer = setTimeout(() => this.#pump(), Math.max(1, Math.min(due - now(), LONG_LINGER_MS)));
+    if (due - now() > LONG_LINGER_MS && this.#admission.records === 0 && this.#outbox.isLingering()) {
+      // The end of the program flushes them.
+      [this.#timer, this.#watch, this.#stream.channel].forEach((handle) => handle?.unref());
+    }
   }
 
-  /** Enforces the time limits, as long as there are records. */
+  /** Enforces the time limits and keeps the process alive, as long as there are records. */
   #keepTime(): void {
+    this.#watch?.ref();
     this.#watch ??= setTimeout(() => {
       this.#watch = undefined;
       if (this.#outbox.expire(now())) this.#stream?.channel.cancel("the stream makes no progress");
-      for (const [name, queue] of this.#waiting) {
-        for (const waiting of queue) {
-          if (now() - waiting.since <= this.settings.deliveryTimeoutMs) break;
-          this.#reject(name, waiting, new TaffrailError("the buffer stayed full", "DEADLINE_EXCEEDED"));
-        }
-      }
-      if (this.#waiting.size > 0) this.#keepTime();
+      this.#admission.expire(this.connection.healthy ? null : this.connection.lastError);
+      if (this.#admission.records > 0) this.#keepTime();
       this.#pump();
     }, 250);
   }
@@ -241,6 +267,7 @@ export class Producer {
         .then(() => new TaffrailError("the broker ended the stream", "UNAVAILABLE"), asFailure);
       this.#stream = undefined;
       this.#outbox.onStreamEnd(error);
+      if (this.#outbox.active.size > 0) this.#outage.failed(error, now());
       await this.connection.sleep(backoffMs(++failures, error));
     }
   }
@@ -256,6 +283,8 @@ export class Producer {
     }
     const { send, ended } = channel.stream(LogService.method.produce, (response) => {
       heard();
+      this.connection.reached();
+      this.#outage.reached(now());
       this.#outbox.onResponse(response, now());
       this.#pumpSoon();
     });
@@ -267,11 +296,7 @@ export class Producer {
 
 /** A function of its own, so that the promise does not keep the record. */
 function storedAt(first: Promise<Stored>, index: number): Promise<Stored> {
-  return first.then(({ topic, partition, offset }) => ({
-    topic,
-    partition,
-    offset: offset === undefined ? undefined : offset + index,
-  }));
+  return first.then((stored) => shifted(stored, index));
 }
 
 /** Joins requests, because each message costs more than its bytes. */
@@ -279,7 +304,8 @@ function inParts(requests: Request[], limit: number): Request[] {
   const messages: Request[][] = [];
   let size = Infinity;
   for (const request of requests) {
-    const more = REQUEST_OVERHEAD_BYTES + (request.batches?.[0]?.records?.length ?? 0);
+    const trace = (request.traceparent?.length ?? 0) + (request.tracestate?.length ?? 0);
+    const more = REQUEST_OVERHEAD_BYTES + trace + (request.batches?.[0]?.records?.length ?? 0);
     if (size + more > limit) {
       messages.push([]);
       size = 0;
@@ -288,23 +314,4 @@ function inParts(requests: Request[], limit: number): Request[] {
     size += more;
   }
   return messages.map((parts) => (parts.length > 1 ? { parts } : (parts[0] as Request)));
-}
-
-function refusal(topic: Topic, size: number, partition: number | undefined): TaffrailError | undefined {
-  if (size > topic.maxBytes) {
-    const limit = String(topic.maxBytes + BATCH_HEADER_BYTES);
-    const message = `${size} bytes do not fit into a batch of topic ${topic.name}, which has ${limit}`;
-    return new TaffrailError(message, "INVALID_ARGUMENT", "BATCH_TOO_LARGE", { limit });
-  }
-  if (
-    partition !== undefined &&
-    !(Number.isInteger(partition) && partition >= 0 && partition < topic.partitionCount)
-  ) {
-    return new TaffrailError(
-      `topic ${topic.name} has no partition ${partition}`,
-      "NOT_FOUND",
-      "UNKNOWN_TOPIC",
-    );
-  }
-  return undefined;
 }

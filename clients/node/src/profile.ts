@@ -6,6 +6,13 @@ import { parseDocument } from "yaml";
 import type { Credentials } from "./options.js";
 
 const FILES = { tlsCa: "tls-ca", tlsCert: "tls-cert", tlsKey: "tls-key", tokenFile: "token-file" } as const;
+const IN_MEMORY = [
+  ["tlsCa", "tlsCaPem"],
+  ["tlsCert", "tlsCertPem"],
+  ["tlsKey", "tlsKeyPem"],
+  ["tokenFile", "token"],
+] as const;
+const IDENTITY = ["tlsCert", "tlsCertPem", "tlsKey", "tlsKeyPem", "tokenFile", "token"] as const;
 const KEYS: string[] = ["bootstrap", ...Object.values(FILES)];
 const ADDRESS = /^(?:\[[0-9A-Za-z:.%]+\]|[\w.-]+):(\d{1,5})$/;
 const FILE_VARIABLE = "TAFFRAIL_CLIENT_CONFIG";
@@ -27,8 +34,12 @@ export function resolveProfile(
 ): Profile {
   const [address, found] =
     bootstrap === undefined || name ? load(bootstrap, name, environment) : [bootstrap, {}];
-  const files = merge(given, found);
-  if (!files.tlsCert !== !files.tlsKey)
+  const files = { ...given, ...merge(given, found) };
+  for (const [file, memory] of IN_MEMORY) {
+    if (given[memory] === "") throw new TypeError(`${memory} is empty`);
+    if (given[file] && given[memory]) throw new TypeError(`set ${file} or ${memory}, but not both`);
+  }
+  if (!(files.tlsCert || files.tlsCertPem) !== !(files.tlsKey || files.tlsKeyPem))
     throw new Error("tls-cert and tls-key belong together: set both or none");
   const addresses = address.split(",").map((each) => each.trim());
   for (const each of addresses) {
@@ -41,8 +52,8 @@ export function resolveProfile(
 
 /** Takes the CAs and the identity from the first that has them. Never mixes two identities. */
 function merge(first: Credentials, second: Credentials): Credentials {
-  const { tlsCert, tlsKey, tokenFile } = first.tlsCert || first.tlsKey || first.tokenFile ? first : second;
-  return { tlsCa: first.tlsCa || second.tlsCa, tlsCert, tlsKey, tokenFile };
+  const { tlsCert, tlsKey, tokenFile } = IDENTITY.some((option) => first[option]) ? first : second;
+  return { tlsCa: first.tlsCaPem ? undefined : first.tlsCa || second.tlsCa, tlsCert, tlsKey, tokenFile };
 }
 
 function credentials(find: (key: string) => string | undefined): Credentials {

@@ -35,3 +35,13 @@ export interface Stored {
   /** Undefined if the broker confirmed a very late retry. */
   offset: number | undefined;
 }
+
+export interface TopicPartition {
+  topic: string;
+  partition: number;
+}
+
+export interface PartitionOffset extends TopicPartition {
+  /** Offset of the next record to process. */
+  offset: number;
+}

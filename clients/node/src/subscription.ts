@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { type Channel, MAX_MESSAGE_BYTES } from "./channel.js";
 import { verify } from "./checksum.js";
 import { ACCEPTED, decode } from "./codec.js";
-import { type Channel, type Connection, MAX_MESSAGE_BYTES } from "./connection.js";
+import type { Connection } from "./connection.js";
 import { asFailure, backoffMs, closed, isPassing, TaffrailError } from "./errors.js";
 import {
   type ConsumeOpen,
@@ -10,34 +10,54 @@ import {
   GroupService,
 } from "./generated/taffrail/v1/group_service_pb.js";
 import { Delivery } from "./generated/taffrail/v1/log_service_pb.js";
-import { type Chunk, type Holding, Inbox, isAfter, keyOf } from "./inbox.js";
-import { onAbort, Signal } from "./waiting.js";
+import { type Holding, isAfter } from "./holding.js";
+import { Inbox, type Wanted } from "./inbox.js";
+import { type Log, Outage, seconds } from "./log.js";
+import type { Counters } from "./stats.js";
+import { Signal } from "./waiting.js";
 
+/** Time after which a loop commits, gives way to the event loop, and turns to another partition. */
+export const TURN_MS = 250;
 const LEAVE_MS = 10_000;
+const BLOCKED_MS = 3_000; // from which a late timer may explain a loss
+const CAUSE_MS = 30_000; // for which it does
 
 /** Consume stream that feeds an Inbox, and is opened again when it breaks. */
 export class Subscription {
   readonly inbox: Inbox;
+  readonly log: Log;
+  readonly name: string;
+  readonly counters: Counters = {
+    lastError: null,
+    processed: 0,
+    failedAttempts: 0,
+    retrying: 0,
+    deadLetters: 0,
+    skipped: 0,
+    lostPartitions: 0,
+  };
+  /** Number of events so far, for `changedSince`. */
+  changes = 0;
+  isStopped = false;
+  hasEnded = false;
+  error?: TaffrailError;
   readonly #changed = new Signal();
+  readonly #stopping = new AbortController();
   readonly #cancellation = new AbortController();
+  readonly #outage: Outage;
   #streaming?: Promise<void>;
-  #closing?: Promise<void>;
-  #channel?: Channel;
-  #heard = 0;
+  #stream?: { channel: Channel; heard: number; hasJoined: boolean };
+  #heard = -Infinity;
   #silenceMs = 10_000; // until the broker names its session timeout
   #hasJoined = false;
-  #stopping = false;
-  #ended = false;
-  #error?: TaffrailError;
-  #forgetSignal = (): void => {};
+  #hasExpired = false;
+  #ticked = 0;
+  #blocked = { ms: 0, until: -Infinity };
 
   constructor(
     private readonly connection: Connection,
     terms: ConsumeOpen,
     autoCommit: boolean,
-    private readonly signal: AbortSignal | undefined,
-    readonly warn: (message: string) => void,
-    private readonly registry: Set<Subscription>,
   ) {
     [terms.delivery, terms.maxMessageBytes, terms.acceptCompression] = [
       Delivery.BATCHES,
@@ -46,94 +66,161 @@ export class Subscription {
     ];
     [terms.maxResponseBytes, terms.maxUncommittedBytes, terms.paced] = [1 << 20, 8 << 20, true];
     terms.verifiesChecksums = true;
-    this.inbox = new Inbox(terms, autoCommit);
+    this.log = connection.log;
+    this.name = terms.membership
+      ? `the consumer of group ${terms.membership.groupId}`
+      : `the reader of ${terms.reader?.topic}`;
+    this.#outage = new Outage(this.name, this.log);
+    this.inbox = new Inbox(terms, autoCommit, {
+      lost: (holdings) => this.#lost(holdings),
+      releasedUncommitted: (holdings) =>
+        this.warn(
+          `released ${listed(holdings)} with uncommitted records, which will be repeated; commit them in onRevoked`,
+        ),
+    });
   }
 
-  /** Finishes the current chunk, and waits for the next. Resolves with none at the end. */
-  async next(): Promise<Chunk | undefined> {
-    if (!this.#streaming && !this.#stopping) {
-      this.registry.add(this);
-      this.#forgetSignal = onAbort(this.signal, () => this.stop());
-      this.#streaming = this.#keepStreaming();
-    }
-    for (;;) {
-      this.inbox.finish();
-      await nextTurn(); // a loop that awaits no I/O would otherwise hold back commits and revocations
-      if (this.#stopping) return undefined;
-      if (this.#error) throw this.#error;
-      const chunk = this.#isSilent() ? undefined : this.inbox.take();
-      if (chunk?.records.length || (!chunk && this.#ended)) return chunk;
-      if (!chunk) await this.#changed.wait(1_000);
-    }
+  warn(message: string): void {
+    this.log.warn(`${this.name}: ${message}`);
   }
 
-  /** Cancels a stream without heartbeats, because the partitions may have other owners. */
-  #isSilent(): boolean {
-    if (!this.#channel || performance.now() - this.#heard < this.#silenceMs) return false;
-    this.#channel.cancel("the broker sends no heartbeats");
-    return true;
+  // State
+
+  get hasStarted(): boolean {
+    return this.#streaming !== undefined;
+  }
+
+  get stopped(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
+  get isCancelled(): boolean {
+    return this.#cancellation.signal.aborted;
+  }
+
+  /** Returns false if the partitions may have other owners, because no broker has answered for long. */
+  hasSession(now = performance.now()): boolean {
+    return !this.hasEnded && now - this.#heard < this.#silenceMs;
+  }
+
+  isHealthy(now = performance.now()): boolean {
+    return this.#stream?.hasJoined === true && this.hasSession(now);
+  }
+
+  assignment(): Holding[] {
+    return this.hasSession() ? [...this.inbox.holdings.values()].filter((each) => !each.revoked) : [];
+  }
+
+  // Waiting
+
+  notify(): void {
+    this.changes++;
+    this.#changed.notify();
+  }
+
+  /** Waits for an event, unless there was one since `changes` had this value. */
+  async changedSince(seen: number, deadline = Infinity): Promise<void> {
+    if (seen === this.changes)
+      await this.#changed.wait(Math.max(1, Math.min(1_000, deadline - performance.now())));
   }
 
   /** Waits for a condition, and returns whether it came true in time. */
-  async until(condition: () => boolean, atMostMs: number): Promise<boolean> {
-    for (const deadline = performance.now() + atMostMs; !condition(); this.#isSilent()) {
+  async until(condition: () => boolean, atMostMs = Infinity): Promise<boolean> {
+    for (const deadline = performance.now() + atMostMs; !condition();) {
       if (performance.now() >= deadline) return false;
-      await this.#changed.wait(Math.min(1_000, deadline - performance.now()));
+      await this.changedSince(this.changes, deadline);
     }
     return true;
   }
 
-  async commit(): Promise<void> {
-    const wanted = this.inbox.commit();
-    const isStored = (): boolean =>
-      !wanted.some(([each, to]) => this.inbox.holds(each) && isAfter(to, each.stored));
+  /** Starts, and waits until a member has joined or a reader has its partitions. */
+  async ready(): Promise<void> {
+    this.start();
+    const { terms, holdings } = this.inbox;
+    await this.until(
+      () => (terms.membership ? this.#hasJoined : holdings.size > 0) || this.hasEnded || this.isStopped,
+    );
+    if (this.error && !this.isStopped) throw this.error;
+  }
+
+  /** Waits until the group has stored the positions. Resolves with false if a partition is lost first. */
+  async stored(wanted: Wanted): Promise<boolean> {
+    const missing = (): Wanted => wanted.filter(([each, to]) => isAfter(to, each.stored));
+    const isDecided = (): boolean => missing().every(([each]) => each.gone);
     const timeoutMs = this.connection.requestTimeoutMs;
-    if (!(await this.until(() => isStored() || this.#ended, timeoutMs))) {
+    if (!(await this.until(() => isDecided() || this.hasEnded, timeoutMs))) {
       const message = `the commit was not confirmed within ${timeoutMs} ms`;
       throw new TaffrailError(message, "DEADLINE_EXCEEDED", undefined, {}, true);
     }
-    if (!isStored()) throw this.#error ?? closed();
+    if (!isDecided()) throw this.error ?? closed("consumer");
+    return missing().length === 0;
   }
 
-  change(topic: string, partition: number, how: (holding: Holding) => void): boolean {
-    const holding = this.inbox.holdings.get(keyOf(topic, partition));
-    if (!holding || holding.revoked) return false;
-    how(holding);
-    this.#changed.notify();
-    return true;
-  }
+  // Start and end
 
-  get isStopped(): boolean {
-    return this.#stopping || this.signal?.aborted === true;
+  start(): void {
+    if (this.hasStarted || this.isStopped) return;
+    this.#ticked = performance.now();
+    const ticker = setInterval(() => this.#tick(performance.now()), TURN_MS);
+    this.#streaming = this.#keepStreaming().finally(() => clearInterval(ticker));
   }
 
   stop(): void {
-    this.#stopping = true;
-    this.#interrupt();
+    this.isStopped = true;
+    this.#stopping.abort();
+    this.inbox.interrupt();
+    this.notify();
   }
 
-  #interrupt(): void {
-    if (this.inbox.current) this.inbox.current.interrupted = true;
-    this.#changed.notify();
+  /** Ends the stream without leaving the group. */
+  cancel(): void {
+    this.#cancellation.abort();
+    this.notify();
   }
 
   /** Commits the finished records and leaves the group. Only logs a failure to do so. */
-  close(): Promise<void> {
-    return (this.#closing ??= this.#close());
-  }
-
-  async #close(): Promise<void> {
-    this.stop();
+  async close(): Promise<void> {
     if (this.#hasJoined && this.inbox.terms.membership) {
       this.inbox.leave();
-      if (!(await this.until(() => this.#ended, LEAVE_MS))) {
+      if (!(await this.until(() => this.hasEnded, LEAVE_MS)) || this.isCancelled) {
         this.warn("leaving the group was not confirmed, so records may be repeated");
       }
     }
-    this.#cancellation.abort();
+    this.cancel();
     await this.#streaming;
-    this.#forgetSignal();
-    this.registry.delete(this);
+    this.log.flush();
+  }
+
+  // The stream
+
+  #tick(now: number): void {
+    // After a block, the heartbeats may wait unread in the socket.
+    if (now - this.#ticked > BLOCKED_MS) this.#blocked = { ms: now - this.#ticked, until: now };
+    else if (!this.hasSession(now)) this.#expire(now);
+    this.#ticked = now;
+    this.inbox.endTurn();
+    this.notify();
+  }
+
+  #expire(now: number): void {
+    if (this.#stream && now - this.#stream.heard >= this.#silenceMs)
+      this.#stream.channel.cancel("the broker sends no heartbeats");
+    const { terms, holdings } = this.inbox;
+    if (this.#hasExpired || !terms.membership || holdings.size === 0) return;
+    this.#hasExpired = true;
+    this.warn(
+      `may have lost ${listed([...holdings.values()])} after ${seconds(this.#silenceMs)} without a broker; if so, uncommitted records will be repeated`,
+    );
+  }
+
+  #lost(holdings: Holding[]): void {
+    const { ms, until } = this.#blocked;
+    const cause =
+      performance.now() - until < CAUSE_MS
+        ? `. The event loop was blocked for ${seconds(ms)}: move such work to a worker thread`
+        : "";
+    this.counters.lostPartitions += holdings.length;
+    this.warn(`lost ${listed(holdings)}, so uncommitted records will be repeated${cause}`);
   }
 
   async #keepStreaming(): Promise<void> {
@@ -142,34 +229,44 @@ export class Subscription {
       const error = await this.connection
         .use((channel) => this.#consume(channel, () => (failures = 0)), signal)
         .then(() => undefined, asFailure);
-      this.#channel = undefined;
+      this.#stream = undefined;
+      if (signal.aborted) break;
+      if (error && error.reason !== "RECONNECT") this.counters.lastError = error.message;
       if (!error || !isPassing(error) || (error.reason === "MEMBER_EXISTS" && !this.#hasJoined)) {
-        if ((this.#error = error)) this.#interrupt();
+        if ((this.error = error)) this.inbox.interrupt();
+        else this.inbox.confirmAll();
         break;
       }
       this.inbox.disconnect();
-      if (++failures === 2 && !signal.aborted) {
-        this.warn(`no records arrive, and the consumer keeps trying: ${error.message}`);
-      }
-      await this.connection.sleep(backoffMs(failures, error), signal);
+      this.#outage.failed(error, performance.now());
+      await this.connection.sleep(backoffMs(++failures, error), signal);
     }
-    this.#ended = true;
-    this.#changed.notify();
+    this.hasEnded = true;
+    this.notify();
   }
 
   #consume(channel: Channel, heard: () => void): Promise<void> {
+    const stream = { channel, heard: performance.now(), hasJoined: false };
     const { send, ended } = channel.stream(GroupService.method.consume, (response) => {
       heard();
-      this.#heard = performance.now();
+      stream.hasJoined ||= response.joined !== undefined;
+      stream.heard = performance.now();
+      if (stream.hasJoined) this.#reached(stream.heard);
       verify(response, this.inbox.terms);
       this.#note(response);
       const { next, batches } = response;
       this.inbox.onResponse(response, next ? decode(next.topic, next.partition, batches) : []);
-      this.#changed.notify();
+      this.notify();
     });
-    [this.#channel, this.#heard] = [channel, performance.now()];
+    this.#stream = stream;
     this.inbox.connect(send);
     return ended;
+  }
+
+  #reached(now: number): void {
+    [this.#heard, this.#hasExpired] = [now, false];
+    this.#outage.reached(now);
+    this.connection.reached();
   }
 
   #note({ joined, next, expectedOffset }: ConsumeResponse): void {
@@ -180,8 +277,13 @@ export class Subscription {
     if (next && expectedOffset !== undefined) {
       const name = `${next.topic}-${next.partition}`;
       this.warn(
-        `${name} no longer has offset ${expectedOffset}, so reading continues at ${next.position?.offset}`,
+        `${name} no longer has offset ${expectedOffset}, or never had it, so reading continues at ${next.position?.offset}`,
       );
     }
   }
+}
+
+function listed(holdings: Holding[]): string {
+  const names = holdings.map(({ granted }) => `${granted.topic}-${granted.partition}`);
+  return `${names.length > 1 ? "partitions" : "partition"} ${names.join(", ")}`;
 }

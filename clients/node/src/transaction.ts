@@ -1,25 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 import { create } from "@bufbuild/protobuf";
+import { MAX_MESSAGE_BYTES } from "./channel.js";
+import * as check from "./checks.js";
 import { prepare } from "./codec.js";
-import { MAX_MESSAGE_BYTES } from "./connection.js";
+import { asFailure } from "./errors.js";
 import { NewRecordSchema } from "./generated/taffrail/v1/log_service_pb.js";
 import { type TopicRecords, TopicRecordsSchema } from "./generated/taffrail/v1/transaction_service_pb.js";
 import type { NewRecord } from "./records.js";
-import { tooLarge, type Writer } from "./writer.js";
+import { sampledTrace, SendSpan, type TraceHeaders } from "./tracing.js";
+import { type Output, tooLarge, type Writer } from "./writer.js";
+
+const MAX_OPEN_SPANS = 10_000;
 
 /** Buffer of records that are committed together. */
 export class Transaction {
   readonly #records: TopicRecords[] = [];
+  readonly #spans: SendSpan[] = [];
+  #trace?: TraceHeaders;
   #size = 0;
   #failure?: Error;
   #aborted = false;
   #ended = false;
 
   /** Copies a record into the transaction. If that throws, the transaction cannot be committed. */
-  send(topic: string, record: NewRecord, { partition }: { partition?: number } = {}): void {
+  send(topic: string, record: NewRecord, given: { partition?: number } = {}): void {
     if (this.#ended) throw new Error("the transaction has ended");
     try {
-      this.#add(topic, record, partition);
+      check.name("the topic", topic);
+      check.options(given, { partition: check.index });
+      this.#add(topic, record, given.partition);
     } catch (error) {
       this.#failure ??= error as Error;
       throw error;
@@ -27,10 +36,13 @@ export class Transaction {
   }
 
   #add(topic: string, record: NewRecord, partition: number | undefined): void {
-    if (partition !== undefined && partition !== (partition | 0)) {
-      throw new RangeError(`${partition} is not a partition`);
-    }
-    const { key, value, headers, timeMs, size } = prepare(record);
+    const prepared = prepare(record);
+    const span = SendSpan.start(topic);
+    span?.mark(prepared);
+    if (span && this.#spans.length < MAX_OPEN_SPANS) this.#spans.push(span);
+    else span?.end();
+    this.#trace ??= sampledTrace(prepared);
+    const { key, value, headers, timeMs, size } = prepared;
     // No broker accepts more.
     if ((this.#size += size) > MAX_MESSAGE_BYTES) throw tooLarge({ limit: String(MAX_MESSAGE_BYTES) });
     let entry = this.#records.at(-1); // only the last one, so that the records keep their order
@@ -57,19 +69,36 @@ export class Transaction {
   }
 
   /**
-   * Resolves with the records that the function has sent, or with none if it has aborted.
+   * Commits the records that the function sends, unless it aborts. Resolves with whether they are committed.
    * @internal
    */
-  static async collect(fill: (transaction: Transaction) => unknown): Promise<TopicRecords[] | undefined> {
+  static async run(
+    fill: (transaction: Transaction) => unknown,
+    commit: (output: Output) => Promise<boolean>,
+  ): Promise<boolean> {
     const transaction = new Transaction();
+    let failure: string | undefined;
     try {
-      await fill(transaction);
+      const output = await transaction.#collect(fill);
+      if (!output || !(await commit(output))) failure = "TRANSACTION_ABORTED";
+      return !failure;
+    } catch (error) {
+      failure = asFailure(error).reason;
+      throw error;
     } finally {
-      transaction.#ended = true;
+      transaction.#spans.forEach((span) => span.end(failure));
     }
-    if (transaction.#aborted) return undefined;
-    if (transaction.#failure) throw transaction.#failure;
-    return transaction.#records;
+  }
+
+  async #collect(fill: (transaction: Transaction) => unknown): Promise<Output | undefined> {
+    try {
+      check.hasRun(await fill(this));
+    } finally {
+      this.#ended = true;
+    }
+    if (this.#aborted) return undefined;
+    if (this.#failure) throw this.#failure;
+    return { records: this.#records, trace: this.#trace };
   }
 }
 
@@ -97,9 +126,14 @@ export class TransactionalProducer implements AsyncDisposable {
    * error says `maybeStored`. TRANSACTION_ABORTED means that another attempt may succeed.
    */
   async transaction(fill: (transaction: Transaction) => unknown): Promise<void> {
-    const records = await Transaction.collect(fill);
-    if (records?.length) await this.#inTurn(() => this.#writer.commit(records));
-    else if (records) await this.#inTurn(() => this.#writer.takeName());
+    check.callback("the body of a transaction", fill);
+    this.#writer.requireOpen();
+    await Transaction.run(fill, async (output) => {
+      await this.#inTurn(() =>
+        output.records.length > 0 ? this.#writer.commit(output) : this.#writer.takeName(),
+      );
+      return true;
+    });
   }
 
   /** Waits for the commits in progress, and closes the producer's writer at the coordinator. */

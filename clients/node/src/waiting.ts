@@ -21,11 +21,23 @@ export class Signal {
   }
 }
 
+// One listener for each signal, because Node warns of a leak at eleven.
+const listeners = new WeakMap<AbortSignal, Set<() => void>>();
+
+function callListeners(this: AbortSignal): void {
+  listeners.get(this)?.forEach((listener) => listener());
+}
+
 /** Calls the listener when the signal is aborted, or at once. Returns how to remove it. */
 export function onAbort(signal: AbortSignal | undefined, listener: () => void): () => void {
   if (signal?.aborted) listener();
-  else signal?.addEventListener("abort", listener);
-  return () => signal?.removeEventListener("abort", listener);
+  if (!signal || signal.aborted) return () => {};
+  const all = listeners.get(signal) ?? new Set();
+  if (all.size === 0) signal.addEventListener("abort", callListeners);
+  listeners.set(signal, all.add(listener));
+  return () => {
+    if (all.delete(listener) && all.size === 0) signal.removeEventListener("abort", callListeners);
+  };
 }
 
 /** Rejects with the signal's reason if it is aborted first. The work continues. */

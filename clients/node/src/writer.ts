@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 import { randomBytes } from "node:crypto";
+import * as check from "./checks.js";
 import type { Connection } from "./connection.js";
-import { asFailure, isPassing, TaffrailError, withOutcome } from "./errors.js";
+import { asFailure, closed, isPassing, TaffrailError, withOutcome } from "./errors.js";
 import type { GroupPosition } from "./generated/taffrail/v1/group_service_pb.js";
 import {
   type Writer as Identity,
@@ -9,9 +10,18 @@ import {
   TransactionService,
 } from "./generated/taffrail/v1/transaction_service_pb.js";
 import type { TransactionOptions } from "./options.js";
+import type { TraceHeaders } from "./tracing.js";
 
 const { openWriter, transact, closeWriter } = TransactionService.method;
 const CLOSE_MS = 3_000; // the cluster closes an unused writer by itself later
+
+export const WRITER_OPTIONS = { name: check.text, timeoutMs: check.index };
+
+/** Records of a transaction, with the trace of the first one that has one. */
+export interface Output {
+  records: TopicRecords[];
+  trace?: TraceHeaders;
+}
 
 /** Writer that is opened again after a failure (PROTOCOL.md). For one call at a time. */
 export class Writer {
@@ -31,9 +41,10 @@ export class Writer {
     private readonly options: TransactionOptions,
     /** Writers of the client that are open or have a name. */
     private readonly registry: Set<Writer> = new Set(),
-  ) {
-    const { timeoutMs = 0 } = options;
-    if (timeoutMs !== (timeoutMs | 0)) throw new RangeError(`${timeoutMs} is not a timeout`);
+  ) {}
+
+  requireOpen(): void {
+    if (this.#closed) throw closed("producer");
   }
 
   async fence(): Promise<void> {
@@ -46,11 +57,16 @@ export class Writer {
     if (this.options.name && this.#replaces === 0n) await this.#ensureOpen("").catch(failUncommitted);
   }
 
-  async commit(records: TopicRecords[], positions: GroupPosition[] = [], memberId = ""): Promise<void> {
+  async commit({ records, trace }: Output, positions: GroupPosition[] = [], memberId = ""): Promise<void> {
     await this.#ensureOpen(memberId).catch(failUncommitted);
     const number = this.#number++;
     try {
-      await this.connection.callOften(transact, { writer: this.#open, number, records, positions });
+      await this.connection.callOften(
+        transact,
+        { writer: this.#open, number, records, positions },
+        undefined,
+        trace,
+      );
     } catch (thrown) {
       await this.#settle(number, asFailure(thrown));
     }
@@ -58,8 +74,7 @@ export class Writer {
 
   /** Also replaces a writer that was opened before its member had joined. */
   async #ensureOpen(memberId: string): Promise<void> {
-    if (this.#closed)
-      throw new TaffrailError("the producer is closed", "FAILED_PRECONDITION", "CLIENT_CLOSED");
+    this.requireOpen();
     if (this.#open && this.#memberId === memberId) return;
     const { name, timeoutMs } = this.options;
     const request = { groupId: this.groupId, name, timeoutMs, memberId, replaces: this.#replaces };

@@ -4,15 +4,21 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { create } from "@bufbuild/protobuf";
 import { ConsumeOpenSchema, ConsumeResponseSchema } from "../build/generated/taffrail/v1/group_service_pb.js";
-import { Inbox, keyOf } from "../build/inbox.js";
+import { keyOf } from "../build/holding.js";
+import { Inbox } from "../build/inbox.js";
 
 let inbox;
 let lastSent;
 
 const at = (offset) => ({ topic: "t", grant: 1n, position: { offset: BigInt(offset) } });
 const connect = () => inbox.connect((request) => (lastSent = request));
-const respond = (response, records = []) =>
-  inbox.onResponse(create(ConsumeResponseSchema, response), records);
+function respond(response, records = []) {
+  inbox.onResponse(
+    create(ConsumeResponseSchema, response),
+    records.map((record) => ({ headers: [], ...record })),
+  );
+  inbox.startable().forEach((holding) => inbox.start(holding));
+}
 const deliver = (...offsets) =>
   respond(
     { next: at(offsets.at(-1) + 1) },
@@ -72,4 +78,36 @@ test("an abort keeps the records of other partitions", () => {
   inbox.take();
   inbox.rewind();
   assert.deepEqual(drain(), [7]);
+});
+
+test("a partition is paused at the broker while its records outlast a turn", () => {
+  deliver(0, 1, 2);
+  inbox.endTurn();
+  assert.deepEqual(lastSent.paused, []);
+  inbox.endTurn();
+  assert.equal(lastSent.paused.length, 1);
+  drain();
+  assert.equal(lastSent.resumed.length, 1);
+});
+
+test("a full buffer pauses a partition although the application wants more", () => {
+  respond({ next: at(1) }, [{ offset: 0, value: { length: 32 << 20 } }]);
+  assert.equal(lastSent.paused.length, 1);
+  inbox.demand(inbox.ready());
+  assert.equal(lastSent.resumed, undefined);
+});
+
+test("a new grant waits for the records of the lost one, which commit nothing", () => {
+  deliver(0);
+  const chunk = inbox.take();
+  respond({ changes: { lost: [at(0)], assigned: [{ ...at(0), grant: 2n }] } });
+  respond({ next: { ...at(1), grant: 2n } }, [{ offset: 0 }]);
+  assert.deepEqual([inbox.takeLost(), inbox.ready()], [[], []]);
+  chunk.done = 1;
+  inbox.finish();
+  assert.equal(inbox.commitRecord(chunk.records[0]), undefined);
+  assert.deepEqual(lastSent.commits, []);
+  assert.equal(inbox.takeLost().length, 1);
+  respond({});
+  assert.deepEqual(drain(), [0]);
 });

@@ -11,7 +11,7 @@ let outbox;
 let slot;
 
 beforeEach(() => {
-  outbox = new Outbox({ deliveryTimeoutMs: 120_000 });
+  outbox = new Outbox({ deliveryTimeoutMs: 120_000, lingerMs: 5, batchBytes: 1 << 16 });
   outbox.learn("t", "id", 1, 1 << 20, 0);
   outbox.identify({ producerId: 7n, producerEpoch: 0 });
 });
@@ -61,4 +61,29 @@ test("a forgotten producer does not repeat what may be stored", async () => {
   forgetProducer();
   assert.deepEqual(openAndSend(), [1, 0]);
   await assert.rejects(doubtful.stored, { maybeStored: true });
+});
+
+test("a record fails only after its own delivery timeout, and soon after it", () => {
+  const added = [];
+  for (let now = 0; now <= 125_000; now += 250) {
+    const batch = outbox.add(outbox.topics.get("t"), prepare({ value: "v" }), 0, () => now);
+    batch.stored.catch(() => {});
+    added.push({ batch, age: 125_000 - now });
+    outbox.expire(now);
+  }
+  for (const { batch, age } of added)
+    assert.ok(outbox.pending().includes(batch) ? age < 122_000 : age > 120_000);
+});
+
+test("an old batch does not take a young one with it that may be stored", async () => {
+  const batches = [
+    add(1),
+    outbox.addAll(outbox.topics.get("t"), [prepare({ value: "v" })], 0, undefined, 9_000),
+  ];
+  openAndSend();
+  outbox.onStreamEnd(new TaffrailError("reset", "UNAVAILABLE"));
+  outbox.expire(128_000);
+  assert.equal(outbox.pending().length, 2);
+  outbox.expire(130_000);
+  for (const { stored } of batches) await assert.rejects(stored, { maybeStored: true });
 });

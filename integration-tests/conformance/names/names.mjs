@@ -4,9 +4,9 @@
 import { readFileSync } from "node:fs";
 import ts from "typescript";
 
-const entry = "build/index.d.ts";
+const entries = ["build/index.d.ts", "build/testing.d.ts"];
 const { compilerOptions } = JSON.parse(readFileSync("tsconfig.json", "utf8"));
-const program = ts.createProgram([entry], ts.convertCompilerOptionsFromJson(compilerOptions, ".").options);
+const program = ts.createProgram(entries, ts.convertCompilerOptionsFromJson(compilerOptions, ".").options);
 const checker = program.getTypeChecker();
 
 /** Prints a line for each alternative of a type. */
@@ -52,7 +52,8 @@ function printMembers(prefix, type) {
 for (const path of Object.keys(JSON.parse(readFileSync("package.json", "utf8")).exports)) {
   console.log(`exports ${path}`);
 }
-for (const item of checker.getExportsOfModule(checker.getSymbolAtLocation(program.getSourceFile(entry)))) {
+const modules = entries.map((entry) => checker.getSymbolAtLocation(program.getSourceFile(entry)));
+for (const item of modules.flatMap((each) => checker.getExportsOfModule(each))) {
   const symbol = item.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(item) : item;
   const type = checker.getDeclaredTypeOfSymbol(symbol);
   console.log(item.name);

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+import { TaffrailError } from "./errors.js";
+import type { Settings } from "./options.js";
+import { type Batch, BATCH_HEADER_BYTES, type Outbox, type Topic } from "./outbox.js";
+import type { Stored } from "./records.js";
+import { onAbort, Signal } from "./waiting.js";
+
+const FRESH_MS = 1_000; // age of a topic's description up to which it may refuse a record
+
+/** Records of one call. */
+export interface Entry {
+  count: number;
+  size: number;
+  partition?: number;
+  /** Adds them to the outbox, as the last ones of the batch that it returns. */
+  add: (topic: Topic) => Batch;
+}
+
+interface Outcome {
+  promise: Promise<Stored>;
+  resolve: (stored: Stored) => void;
+  reject: (error: unknown) => void;
+}
+
+interface Waiting {
+  entry: Entry;
+  since: number;
+  outcome: Outcome;
+  /** Apart from `outcome`, so that a flush does not hide an unhandled rejection. */
+  flushed?: Outcome;
+  forgetSignal: () => void;
+}
+
+/** Queues of the records that wait for the description of their topic, or for room in the outbox. */
+export class Admission {
+  readonly room = new Signal();
+  records = 0;
+  bytes = 0;
+  readonly #queues = new Map<string, Set<Waiting>>(); // by topic, in the order of the calls
+  readonly #held: string[] = [];
+
+  constructor(
+    private readonly outbox: Outbox,
+    private readonly settings: Settings,
+    private readonly describe: (topic: string) => void,
+    private readonly onFailure: (topic: string, count: number, error: TaffrailError) => void,
+  ) {}
+
+  get isFull(): boolean {
+    return this.records > 0 && this.outbox.buffered + this.bytes > this.settings.bufferBytes;
+  }
+
+  has(name: string): boolean {
+    return this.#queues.has(name);
+  }
+
+  /** Returns the topic if the records need not wait. */
+  pass(name: string, size: number, partition: number | undefined): Topic | undefined {
+    const topic = this.outbox.topics.get(name);
+    if (!topic || topic.gone || this.has(name) || refusal(topic, size, partition)) return undefined;
+    return this.#mayAdd(name, size) ? topic : undefined;
+  }
+
+  #mayAdd(name: string, size: number): boolean {
+    const { buffered } = this.outbox;
+    return (buffered === 0 || buffered + size <= this.settings.bufferBytes) && !this.#held.includes(name);
+  }
+
+  /** Keeps a topic's records waiting until the returned function is called. */
+  hold(name: string): () => void {
+    this.#held.push(name);
+    return () => void this.#held.splice(this.#held.indexOf(name), 1);
+  }
+
+  enqueue(name: string, entry: Entry, signal?: AbortSignal): Promise<Stored> {
+    const forgetSignal = onAbort(signal, () => this.#reject(name, waiting, signal?.reason));
+    const waiting: Waiting = { entry, since: performance.now(), outcome: newOutcome(), forgetSignal };
+    const queue = this.#queues.get(name) ?? new Set();
+    this.#queues.set(name, queue.add(waiting));
+    this.records += entry.count;
+    this.bytes += entry.size;
+    if (queue.size === 1) this.#admit(name, queue);
+    return waiting.outcome.promise;
+  }
+
+  /** Moves waiting records into the outbox, as far as they can go. */
+  admit(): void {
+    this.#queues.forEach((queue, name) => this.#admit(name, queue));
+  }
+
+  #admit(name: string, queue: Set<Waiting>): void {
+    const topic = this.outbox.topics.get(name);
+    if (!topic || topic.gone) return this.describe(name);
+    for (const waiting of queue) {
+      const { size, partition } = waiting.entry;
+      const refused = refusal(topic, size, partition);
+      if (refused && performance.now() - topic.described > FRESH_MS) return this.describe(name);
+      if (refused) this.#drop(name, waiting, refused);
+      else if (this.#mayAdd(name, size)) this.#add(topic, waiting);
+      else return;
+    }
+  }
+
+  #add(topic: Topic, waiting: Waiting): void {
+    const { entry, outcome, flushed } = waiting;
+    this.#remove(topic.name, waiting);
+    const batch = entry.add(topic);
+    const index = batch.count - entry.count;
+    // As many steps as for a record that did not wait, so that the promises settle in order.
+    batch.stored.then((first) => outcome.resolve(shifted(first, index)), outcome.reject);
+    if (!flushed) return;
+    batch.awaited = true;
+    batch.stored.then(flushed.resolve, flushed.reject);
+  }
+
+  /** Returns the outcomes of the waiting records, whose batches will not linger. */
+  flush(): Promise<Stored>[] {
+    const all = [...this.#queues.values()].flatMap((queue) => [...queue]);
+    return all.map((waiting) => (waiting.flushed ??= newOutcome()).promise);
+  }
+
+  /** Fails the records whose time is up. */
+  expire(outage: string | null): void {
+    const timeoutMs = this.settings.deliveryTimeoutMs;
+    const cause = outage ?? (this.isFull ? "the buffer stayed full" : "the broker does not answer");
+    for (const [name, queue] of this.#queues) {
+      for (const waiting of queue) {
+        if (performance.now() - waiting.since <= timeoutMs) break;
+        this.#drop(
+          name,
+          waiting,
+          new TaffrailError(`not sent within ${timeoutMs} ms: ${cause}`, "DEADLINE_EXCEEDED"),
+        );
+      }
+    }
+  }
+
+  /** Fails the records of one topic, or of all. */
+  fail(error: TaffrailError, topic?: string): void {
+    for (const name of topic === undefined ? this.#queues.keys() : [topic]) {
+      for (const waiting of [...(this.#queues.get(name) ?? [])]) this.#drop(name, waiting, error);
+    }
+  }
+
+  #drop(name: string, waiting: Waiting, error: TaffrailError): void {
+    this.#reject(name, waiting, error);
+    this.onFailure(name, waiting.entry.count, error);
+  }
+
+  #reject(name: string, waiting: Waiting, error: unknown): void {
+    this.#remove(name, waiting);
+    waiting.outcome.reject(error);
+    waiting.flushed?.reject(error);
+  }
+
+  #remove(name: string, waiting: Waiting): void {
+    const queue = this.#queues.get(name);
+    if (queue?.delete(waiting) && queue.size === 0) this.#queues.delete(name);
+    this.records -= waiting.entry.count;
+    this.bytes -= waiting.entry.size;
+    waiting.forgetSignal();
+    this.room.notify();
+  }
+}
+
+function newOutcome(): Outcome {
+  const outcome = {} as Outcome;
+  outcome.promise = new Promise((resolve, reject) => ([outcome.resolve, outcome.reject] = [resolve, reject]));
+  return outcome;
+}
+
+/** Returns the place of a batch's record, given that of its first one. */
+export function shifted({ topic, partition, offset }: Stored, index: number): Stored {
+  return { topic, partition, offset: offset === undefined ? undefined : offset + index };
+}
+
+function refusal(topic: Topic, size: number, partition: number | undefined): TaffrailError | undefined {
+  if (size > topic.maxBytes) {
+    const limit = String(topic.maxBytes + BATCH_HEADER_BYTES);
+    const message = `${size} bytes do not fit into a batch of topic ${topic.name}, which has ${limit}`;
+    return new TaffrailError(message, "INVALID_ARGUMENT", "BATCH_TOO_LARGE", { limit });
+  }
+  if (partition !== undefined && partition >= topic.partitionCount) {
+    return new TaffrailError(
+      `topic ${topic.name} has no partition ${partition}`,
+      "NOT_FOUND",
+      "UNKNOWN_TOPIC",
+    );
+  }
+  return undefined;
+}

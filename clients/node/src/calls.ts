@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+import { AsyncLocalStorage } from "node:async_hooks";
+import { hasRun } from "./checks.js";
+
+interface Call {
+  owner: Calls;
+  callback: unknown;
+  state: "running" | "closing" | "ended";
+}
+
+const current = new AsyncLocalStorage<Call>();
+
+/** Handlers and callbacks of a consumer that are in progress. `close` must not wait for its own caller. */
+export class Calls {
+  #running = 0;
+  #closing = 0;
+
+  /** True if there are calls, and all of them wait for `close`. */
+  get areClosing(): boolean {
+    return this.#closing > 0 && this.#closing === this.#running;
+  }
+
+  async run<A, R>(callback: (argument: A) => R, argument: A): Promise<Awaited<R>> {
+    const call: Call = { owner: this, callback, state: "running" };
+    this.#running++;
+    try {
+      return hasRun(await current.run(call, callback, argument));
+    } finally {
+      this.#running--;
+      if (call.state === "closing") this.#closing--;
+      call.state = "ended";
+    }
+  }
+
+  #current(): Call | undefined {
+    const call = current.getStore();
+    return call?.owner === this && call.state === "running" ? call : undefined;
+  }
+
+  /** Handler or callback to which the running code belongs. */
+  get caller(): unknown {
+    return this.#current()?.callback;
+  }
+
+  /** Called by `close`, in the context of its caller. */
+  noteClose(): void {
+    const call = this.#current();
+    if (!call) return;
+    call.state = "closing";
+    this.#closing++;
+  }
+}

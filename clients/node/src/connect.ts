@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+import * as check from "./checks.js";
+import { Client } from "./client.js";
+import { loadCodec } from "./compression.js";
+import { Connection } from "./connection.js";
+import { TaffrailError } from "./errors.js";
+import { Log } from "./log.js";
+import type { ConnectOptions, Settings } from "./options.js";
+import { Producer } from "./producer.js";
+import { resolveProfile } from "./profile.js";
+
+const DEFAULTS: Settings = {
+  compression: "none",
+  batchBytes: 64 << 10,
+  lingerMs: 5,
+  bufferBytes: 32 << 20,
+  deliveryTimeoutMs: 120_000,
+  requestTimeoutMs: 30_000,
+  connectTimeoutMs: 10_000,
+  warn: (message) => console.warn(`taffrail: ${message}`),
+};
+const CREDENTIALS = {
+  tlsCa: check.text,
+  tlsCert: check.text,
+  tlsKey: check.text,
+  tokenFile: check.text,
+  tlsCaPem: check.data,
+  tlsCertPem: check.data,
+  tlsKeyPem: check.data,
+  token: check.callback,
+};
+const OPTIONS = {
+  ...CREDENTIALS,
+  compression: check.oneOf("none", "gzip", "zstd"),
+  batchBytes: check.positive,
+  lingerMs: check.duration,
+  bufferBytes: check.positive,
+  deliveryTimeoutMs: check.positive,
+  requestTimeoutMs: check.positive,
+  connectTimeoutMs: check.positive,
+  warn: check.callback,
+  profile: check.text,
+  clientId: check.name,
+  waitForBroker: check.flag,
+  signal: check.signal,
+};
+
+/**
+ * Connects to a cluster through any of the addresses "host:port,host:port", or a list of them. Without
+ * addresses, the variables and profiles of the command line name the cluster.
+ */
+export async function connect(
+  bootstrap?: string | readonly string[],
+  given: ConnectOptions = {},
+): Promise<Client> {
+  const addresses = bootstrap === undefined ? undefined : [bootstrap].flat();
+  check.listOf(check.text)("the addresses", addresses ?? []);
+  check.options(given, OPTIONS);
+  const { profile, clientId = "taffrail-node", waitForBroker = true, signal } = given;
+  const settings = { ...DEFAULTS, ...picked(given, DEFAULTS) };
+  const cluster = resolveProfile(addresses?.join(), profile, picked(given, CREDENTIALS), process.env);
+  const connection = new Connection(cluster, settings.requestTimeoutMs, new Log(settings.warn));
+  const codec = await loadCodec(settings.compression);
+  signal?.throwIfAborted();
+  if (waitForBroker) await greet(connection, settings.connectTimeoutMs, signal);
+  return new Client(connection, new Producer(connection, { ...settings, codec }), clientId);
+}
+
+async function greet(connection: Connection, timeoutMs: number, signal?: AbortSignal): Promise<void> {
+  try {
+    await connection.greet(timeoutMs, signal);
+  } catch (error) {
+    if (!(error instanceof TaffrailError) || error.reason !== "UNAVAILABLE") throw error;
+    throw new TaffrailError(
+      `${error.details}; check the address, and whether the cluster uses TLS`,
+      error.code,
+    );
+  }
+}
+
+/** Returns the defined options that a table names. */
+function picked(given: ConnectOptions, table: object): ConnectOptions {
+  return Object.fromEntries(
+    Object.entries(given).filter(([name, value]) => name in table && value !== undefined),
+  );
+}

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+import { readFileSync } from "node:fs";
+import * as grpc from "@grpc/grpc-js";
+import { summary } from "./log.js";
+import type { Credentials } from "./options.js";
+import type { Data } from "./records.js";
+import { unlessAborted } from "./waiting.js";
+
+const TOKEN = /^\s*[!-~]+\s*$/;
+const TOKEN_MS = 8_000; // below the limit of an attempt, so that the error names the function
+
+/** Reads the credentials for one connection. */
+export function channelCredentials(
+  given: Credentials,
+  onTokenFailure?: (message: string) => void,
+): grpc.ChannelCredentials {
+  if (!Object.values(given).some(Boolean)) return grpc.credentials.createInsecure();
+  const tls = grpc.credentials.createSsl(
+    pem(given.tlsCa, given.tlsCaPem, "tlsCaPem"),
+    pem(given.tlsKey, given.tlsKeyPem, "tlsKeyPem"),
+    pem(given.tlsCert, given.tlsCertPem, "tlsCertPem"),
+  );
+  const source = given.tokenFile ? fromFile(given.tokenFile) : given.token;
+  if (!source) return tls;
+  let headers: Promise<grpc.Metadata> | undefined;
+  return tls.compose(
+    grpc.credentials.createFromMetadataGenerator((_, done) => {
+      (headers ??= authorization(source)).then(
+        (metadata) => done(null, metadata),
+        (error) => {
+          const message = `the token function failed: ${JSON.stringify(summary(error))}`;
+          onTokenFailure?.(message);
+          done(Object.assign(new Error(message), { code: grpc.status.UNAVAILABLE }));
+        },
+      );
+    }),
+  );
+}
+
+function pem(file: string | undefined, text: Data | undefined, option: string): Buffer | null {
+  if (file?.includes("-----BEGIN "))
+    throw new TypeError(`expected the name of a file, but found PEM: use ${option}`);
+  const content = file ? readFileSync(file) : text === undefined ? null : Buffer.from(text);
+  if (content && !content.includes("-----BEGIN ")) throw new Error(`${file || option} must contain PEM`);
+  return content;
+}
+
+function fromFile(file: string): () => string {
+  const token = readFileSync(file, "utf8");
+  if (!TOKEN.test(token)) throw new Error(`${file} must contain one token`);
+  return () => token;
+}
+
+async function authorization(source: () => unknown): Promise<grpc.Metadata> {
+  const token = await unlessAborted(Promise.resolve(source()), AbortSignal.timeout(TOKEN_MS));
+  if (typeof token !== "string" || !TOKEN.test(token))
+    throw new TypeError("it must return one token as a string");
+  const metadata = new grpc.Metadata();
+  metadata.set("authorization", `Bearer ${token.trim()}`);
+  return metadata;
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+import { prepare } from "./codec.js";
+import { asFailure, isPassing } from "./errors.js";
+import { summary, withStack } from "./log.js";
+import { decide, type Policy, type Verdict } from "./policy.js";
+import type { Producer } from "./producer.js";
+import type { ConsumedRecord, NewRecord } from "./records.js";
+import type { Subscription } from "./subscription.js";
+
+const MAX_ERROR_BYTES = 1_000;
+
+/** Effects of a failure policy: the log, the counters and the dead letters. */
+export class Failures {
+  constructor(
+    private readonly policy: Policy,
+    private readonly subscription: Subscription,
+    private readonly producer: Producer,
+  ) {}
+
+  /** Rejects if the dead-letter topic does not exist. Waits through an outage. */
+  async requireTopic(): Promise<void> {
+    const { stopped } = this.subscription;
+    if (this.policy.deadLetter)
+      await this.producer.learn(this.policy.deadLetter, () => !stopped.aborted, stopped);
+  }
+
+  /** Notes that a handler has thrown, and returns the next step. */
+  judge(records: ConsumedRecord[], thrown: unknown, earlier: number): Verdict {
+    const verdict = decide(this.policy, thrown, earlier);
+    if (verdict.failures === earlier) return verdict;
+    const { counters, log, name } = this.subscription;
+    const first = placeOf(records[0] as ConsumedRecord);
+    const which = records.length > 1 ? `${records.length} records from ${first}` : first;
+    counters.failedAttempts++;
+    counters.lastError = summary(thrown);
+    log.tally(`attempts of ${name}`, 1, (count) => {
+      const others = count > 1 ? `, the last of ${count} failed attempts` : "";
+      return `${name}: attempt ${verdict.failures} for ${which} failed${others}: ${withStack(thrown)}`;
+    });
+    return verdict;
+  }
+
+  /** Stores a dead letter or skips the record. Resolves with false if an outage has outlasted `isWanted`. */
+  async giveUp(
+    record: ConsumedRecord,
+    thrown: unknown,
+    attempts: number,
+    isWanted: () => boolean,
+  ): Promise<boolean> {
+    const { deadLetter } = this.policy;
+    const { counters, log, inbox } = this.subscription;
+    const error = summary(thrown);
+    if (deadLetter) {
+      const letter = letterOf(record, inbox.terms.membership?.groupId ?? "", attempts, error);
+      while (!(await this.#store(deadLetter, letter))) if (!isWanted()) return false;
+    }
+    counters[deadLetter ? "deadLetters" : "skipped"]++;
+    const outcome = deadLetter ? `is now in ${deadLetter}` : "is skipped";
+    log.warn(`${placeOf(record)} failed ${attempts} times, and ${outcome}: ${JSON.stringify(error)}`);
+    return true;
+  }
+
+  async #store(topic: string, letter: NewRecord): Promise<boolean> {
+    try {
+      await this.producer.sendToFit(topic, prepare(letter));
+      return true;
+    } catch (error) {
+      if (isPassing(asFailure(error))) return false;
+      throw error;
+    }
+  }
+}
+
+function placeOf({ topic, partition, offset }: ConsumedRecord): string {
+  return `${topic}-${partition}@${offset}`;
+}
+
+function letterOf(record: ConsumedRecord, group: string, attempts: number, error: string): NewRecord {
+  const { read } = new TextEncoder().encodeInto(error, new Uint8Array(MAX_ERROR_BYTES));
+  const origin = {
+    "taffrail-origin-topic": record.topic,
+    "taffrail-origin-partition": String(record.partition),
+    "taffrail-origin-offset": String(record.offset),
+    "taffrail-origin-timestamp": String(record.timestampMs),
+    "taffrail-origin-group": group,
+    "taffrail-attempts": String(attempts),
+    "taffrail-error": error.slice(0, read),
+  };
+  const headers = [
+    ...record.headers.filter(([name]) => !Object.hasOwn(origin, name)),
+    ...Object.entries(origin),
+  ];
+  return { key: record.key, value: record.value, headers };
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+import { ATTEMPT_MS, type Connection } from "./connection.js";
+import { Anchor, LogService } from "./generated/taffrail/v1/log_service_pb.js";
+import type { Holding } from "./holding.js";
+import type { ConsumerStats, PartitionStats } from "./stats.js";
+import type { Subscription } from "./subscription.js";
+
+const REFRESH_MS = 5_000;
+const MAX_QUERIES = 10_000;
+
+/** Source of a consumer's statistics. From its first use, it follows the ends of partitions without responses. */
+export class LagWatch {
+  #watching?: Promise<void>;
+
+  constructor(
+    private readonly subscription: Subscription,
+    private readonly connection: Connection,
+  ) {}
+
+  stats(): ConsumerStats {
+    const { subscription } = this;
+    if (subscription.hasStarted) this.#watching ??= this.#watch();
+    const partitions = subscription.assignment().map(statsOf);
+    const isKnown = subscription.hasSession() && partitions.every((each) => each.lag !== null);
+    const lag = isKnown ? partitions.reduce((sum, each) => sum + (each.lag ?? 0), 0) : null;
+    return {
+      healthy: subscription.isHealthy() && !subscription.isStopped,
+      ...subscription.counters,
+      lag,
+      partitions,
+    };
+  }
+
+  async #watch(): Promise<void> {
+    for (const { subscription } = this; !subscription.isStopped && !subscription.hasEnded;) {
+      const all = subscription.assignment();
+      const stale = all.filter((each) => !each.hasFreshEnd);
+      all.forEach((each) => (each.hasFreshEnd = false));
+      while (stale.length > 0) await this.#refresh(stale.splice(0, MAX_QUERIES));
+      await this.connection.sleep(REFRESH_MS, subscription.stopped);
+    }
+  }
+
+  async #refresh(holdings: Holding[]): Promise<void> {
+    const at = { case: "anchor", value: Anchor.LATEST } as const;
+    const queries = holdings.map(({ granted: { topic, partition, topicId } }) => ({
+      topic,
+      partition,
+      topicId,
+      at,
+    }));
+    const response = await this.connection
+      .use(
+        (channel) => channel.unary(LogService.method.listOffsets, { queries }, ATTEMPT_MS),
+        this.subscription.stopped,
+      )
+      .catch(() => undefined); // the lag is then unknown
+    holdings.forEach((holding, index) => {
+      const end = response?.results[index]?.position;
+      if (!holding.hasFreshEnd) holding.highWatermark = end ? Number(end.offset) : null;
+    });
+  }
+}
+
+function statsOf({
+  granted: { topic, partition },
+  finished,
+  stored,
+  highWatermark,
+  rereadsUntil,
+}: Holding): PartitionStats {
+  // The broker commits the gaps of transactions by itself.
+  const position = stored.offset > rereadsUntil ? Math.max(finished.offset, stored.offset) : finished.offset;
+  const lag = highWatermark === null ? null : Math.max(0, highWatermark - position);
+  return { topic, partition, position, committed: stored.offset, highWatermark, lag };
+}

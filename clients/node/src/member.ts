@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { callersOf, readsAhead } from "./callers.js";
+import { Calls } from "./calls.js";
+import { WrongUse } from "./checks.js";
+import { closed } from "./errors.js";
+import type { Chunk } from "./holding.js";
+import { Listener } from "./listener.js";
+import { seconds, summary, withStack } from "./log.js";
+import type { AssignmentListener } from "./options.js";
+import type { Subscription } from "./subscription.js";
+import { onAbort } from "./waiting.js";
+
+const DEFAULT_RELEASE_MS = 60_000;
+const ITERATOR_MS = 10_000; // shorter, because the program may have dropped its iterator
+
+/** Members and readers of a client that have started. */
+export interface Registry {
+  members: Set<Member>;
+  isClosing: boolean;
+}
+
+/** Life of a consumer or reader on the application's side: one loop at a time, its callbacks, and its end. */
+export class Member {
+  readonly calls = new Calls();
+  readonly listener: Listener;
+  /** True once nothing more can be committed. */
+  hasLeft = false;
+  /** True if it was stopped with all records committed, so that a last `commit` is no mistake. */
+  isComplete = false;
+  /** `driver` is the function with the `for await`. */
+  #loop?: { driver?: string; awaitsClose?: boolean };
+  /** Set while a stopped member stays for its last commit. */
+  #lingering?: NodeJS.Timeout;
+  #closing?: Promise<void>;
+  #forgetSignal?: () => void;
+  #farewellFailure?: { error: unknown };
+
+  constructor(
+    readonly subscription: Subscription,
+    private readonly options: AssignmentListener & { signal?: AbortSignal },
+    private readonly registry: Registry,
+  ) {
+    this.listener = new Listener(subscription.inbox, options, this.calls);
+    subscription.inbox.defersReleases = options.onRevoked !== undefined;
+  }
+
+  get #group(): string | undefined {
+    return this.subscription.inbox.terms.membership?.groupId;
+  }
+
+  get #releaseMs(): number {
+    return this.subscription.inbox.terms.membership?.releaseTimeoutMs || DEFAULT_RELEASE_MS;
+  }
+
+  // The loop
+
+  /** Hands the member to its client and its signal. Throws if it is closed. */
+  register(): void {
+    if (this.#closing || this.#lingering || this.registry.isClosing)
+      throw closed(this.#group ? "consumer" : "reader");
+    if (this.#forgetSignal) return;
+    for (const other of this.registry.members)
+      if (other.#lingering && other.#group === this.#group) void other.#close();
+    this.registry.members.add(this);
+    this.#forgetSignal = onAbort(this.options.signal, () => this.subscription.stop());
+  }
+
+  /** Begins a loop or a poll. A loop that the application drives names its generator function. */
+  enter(generator?: (member: Member) => unknown): void {
+    this.register();
+    if (this.#loop)
+      throw new WrongUse(
+        "another loop or poll is in progress: to work in parallel, use process with concurrency",
+      );
+    const driver = generator && (callersOf(generator)[0] ?? "");
+    this.#loop = { driver };
+    if (driver && readsAhead(driver) && this.subscription.inbox.autoCommit) {
+      this.subscription.warn(
+        "a stream such as pipeline or Readable.from reads ahead, so records are committed before they are processed; use process or processBatches",
+      );
+    }
+  }
+
+  /** Gives way to the event loop, and runs the callbacks. Returns false if the loop must end. */
+  async proceed(): Promise<boolean> {
+    const { subscription } = this;
+    subscription.start();
+    await nextTurn(); // a loop that awaits no I/O would otherwise hold back commits and revocations
+    if (!subscription.isStopped && subscription.inbox.hasChanges) await this.listener.report();
+    if (subscription.isStopped) return false;
+    if (subscription.error) throw subscription.error;
+    return true;
+  }
+
+  /** Finishes the current chunk, and waits for the next. Resolves with none at the end. */
+  async next(): Promise<Chunk | undefined> {
+    for (const { subscription } = this; ;) {
+      const seen = subscription.changes;
+      subscription.inbox.finish();
+      if (!(await this.proceed())) return undefined;
+      const chunk = !this.#group || subscription.hasSession() ? subscription.inbox.take() : undefined;
+      if (chunk || subscription.hasEnded) return chunk;
+      await subscription.changedSince(seen);
+    }
+  }
+
+  /** Ends a poll. The member stays. */
+  exit(): void {
+    this.#loop = undefined;
+    this.subscription.notify();
+  }
+
+  /** Ends a loop, and with it the member, unless the application may still commit by hand. */
+  async end(wasStopped: boolean): Promise<void> {
+    const { inbox } = this.subscription;
+    inbox.finish();
+    this.exit();
+    this.isComplete = wasStopped && inbox.uncommitted().length === 0;
+    if (wasStopped && !this.isComplete && !this.#closing) return this.#linger();
+    await this.#close();
+    if (wasStopped) this.#throwFarewellFailure(); // otherwise it could hide the loop's own error
+  }
+
+  /** Runs a loop that calls a handler. */
+  async during(loop: () => Promise<void>): Promise<void> {
+    this.enter();
+    try {
+      this.subscription.inbox.finish();
+      await loop();
+    } catch (error) {
+      return this.fail(error);
+    }
+    await this.end(true);
+  }
+
+  async fail(error: unknown): Promise<never> {
+    this.subscription.counters.lastError = summary(error);
+    await this.end(false);
+    throw error;
+  }
+
+  // The end
+
+  #linger(): void {
+    this.subscription.inbox.defersReleases = true;
+    this.#lingering = setTimeout(() => {
+      this.subscription.warn(
+        `leaving, because neither commit nor close followed within ${seconds(this.#releaseMs)} of stop`,
+      );
+      void this.#close();
+    }, this.#releaseMs);
+  }
+
+  /** Called after a commit by hand. */
+  async committed(): Promise<void> {
+    if (!this.#lingering || this.#closing || this.subscription.inbox.uncommitted().length > 0) return;
+    this.isComplete = true;
+    await this.#close();
+  }
+
+  /** Notes that the running code will wait for `close`, so that `close` does not wait for it. */
+  #noteClose(): void {
+    this.calls.noteClose();
+    if (this.#loop?.driver && callersOf(callersOf).includes(this.#loop.driver)) this.#loop.awaitsClose = true;
+    this.subscription.notify();
+  }
+
+  /** Waits for the records in progress, commits and leaves. Rejects only if a callback fails. */
+  async close(limit?: AbortSignal): Promise<void> {
+    const hasLoop = this.#loop !== undefined;
+    this.#noteClose();
+    const forget = onAbort(limit, () => this.subscription.cancel());
+    await this.#close(limit ? Infinity : undefined).finally(forget);
+    if (!hasLoop) this.#throwFarewellFailure();
+  }
+
+  #throwFarewellFailure(): void {
+    const failure = this.#farewellFailure;
+    this.#farewellFailure = undefined;
+    if (failure) throw failure.error;
+  }
+
+  #close(patienceMs?: number): Promise<void> {
+    return (this.#closing ??= this.#leave(patienceMs));
+  }
+
+  async #leave(patienceMs?: number): Promise<void> {
+    const { subscription } = this;
+    clearTimeout(this.#lingering);
+    subscription.stop();
+    const loopMs = this.#loop?.driver === undefined ? this.#releaseMs : ITERATOR_MS;
+    const isIdle = await this.#await(
+      () => !this.#loop || this.#loop.awaitsClose === true,
+      patienceMs ?? loopMs,
+    );
+    if (isIdle) subscription.inbox.finish();
+    await this.#farewell(patienceMs ?? this.#releaseMs);
+    this.hasLeft = true;
+    await subscription.close();
+    this.#forgetSignal?.();
+    this.registry.members.delete(this);
+  }
+
+  async #farewell(patienceMs: number): Promise<void> {
+    const { subscription } = this;
+    let isDone = false;
+    void this.listener
+      .reportEnd(subscription.hasSession())
+      .catch((error: unknown) => {
+        this.#farewellFailure = { error };
+        subscription.warn(`a callback failed while the member was leaving: ${withStack(error)}`);
+      })
+      .finally(() => {
+        isDone = true;
+        subscription.notify();
+      });
+    await nextTurn(); // so that a callback counts as running
+    await this.#await(() => isDone, patienceMs);
+  }
+
+  /** Waits for code of the application, unless that waits for `close`. Returns false if it still runs. */
+  async #await(hasEnded: () => boolean, atMostMs: number): Promise<boolean> {
+    const isIdle = (): boolean => hasEnded() || this.calls.areClosing;
+    await this.subscription.until(() => isIdle() || this.subscription.isCancelled, atMostMs);
+    if (!isIdle())
+      this.subscription.warn(
+        "closing although a handler or loop still runs, so its records stay uncommitted",
+      );
+    return isIdle();
+  }
+}

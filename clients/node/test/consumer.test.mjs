@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests how loops begin and end, against the node in TAFFRAIL_TEST_NODE.
+import assert from "node:assert/strict";
+import { Readable, Writable } from "node:stream";
+import { pipeline } from "node:stream/promises";
+import { describe, test } from "node:test";
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { RetryLater } from "taffrail";
+import { node, scene, until } from "./support.mjs";
+
+const ALL = { maxRecords: 3, timeoutMs: 60_000 };
+const offsets = (records) => records.map((record) => record.offset);
+const forms = {
+  async loop(consumer, handle) {
+    for await (const record of consumer) await handle(record);
+  },
+  process: (consumer, handle) => consumer.process(handle),
+  processBatches: (consumer, handle) =>
+    consumer.processBatches(([record]) => handle(record), { maxRecords: 1 }),
+};
+
+describe("consumers", { skip: !node, concurrency: 4 }, () => {
+  for (const [name, run] of Object.entries(forms)) {
+    test(`close waits for the record of ${name}, which may still send`, async (t) => {
+      const { client, topic, consume, committed } = await scene(t);
+      const state = {};
+      const running = run(consume(), async (record) => {
+        state.hasBegun = true;
+        await until(() => state.closing);
+        await client.send(topic, record);
+      });
+      await until(() => state.hasBegun);
+      await Promise.all([(state.closing = client.close()), running]);
+      assert.equal(await committed(), 1);
+    });
+
+    test(`close inside ${name} does not wait for itself`, async (t) => {
+      const { client, consume, committed, log } = await scene(t);
+      await run(consume(), async (record) => {
+        await nextTurn();
+        if (record.offset === 1) await client.close();
+      });
+      assert.deepEqual([await committed(), log], [1, []]);
+    });
+
+    test(`a seek inside ${name} repeats the records`, async (t) => {
+      const { topic, consume, committed } = await scene(t);
+      const [consumer, seen] = [consume(), []];
+      await run(consumer, ({ offset }) => {
+        if (seen.push(offset) === 2) consumer.seek(topic, 0, 0);
+        if (offset === 2) consumer.stop();
+      });
+      assert.deepEqual([seen, await committed()], [[0, 1, 0, 1, 2], 3]);
+    });
+  }
+
+  for (const callback of ["onAssigned", "onRevoked"]) {
+    test(`close inside ${callback} does not wait for itself`, async (t) => {
+      const { client, consume, members, log } = await scene(t);
+      const consumer = consume({ [callback]: () => client.close() });
+      await consumer.process(() => consumer.stop());
+      assert.deepEqual([await members(), log], [0, []]);
+    });
+
+    test(`an error in ${callback} ends the consumer`, async (t) => {
+      const { consume, members } = await scene(t);
+      const consumer = consume({ [callback]: () => Promise.reject(new Error("no database")) });
+      await assert.rejects(
+        consumer.process(() => consumer.stop()),
+        /no database/,
+      );
+      assert.equal(await members(), 0);
+    });
+  }
+
+  test("a signal limits the wait for a handler", async (t) => {
+    const { client, consume, committed, log } = await scene(t);
+    let hasBegun = false;
+    const running = consume().process(() => new Promise(() => (hasBegun = true)));
+    await until(() => hasBegun);
+    await assert.rejects(client.close({ signal: AbortSignal.timeout(50) }), { name: "TimeoutError" });
+    await running;
+    assert.match(log.join(), /still runs/);
+    assert.equal(await committed(), 0);
+  });
+
+  test("a second loop is refused, during and after the first", async (t) => {
+    const consumer = (await scene(t)).consume();
+    const loop = consumer.batches();
+    await loop.next();
+    await assert.rejects(consumer.batches().next(), /another loop/);
+    await loop.return();
+    for (const call of [() => consumer.batches().next(), () => consumer.poll(), () => consumer.commit()]) {
+      await assert.rejects(call, /the consumer is closed/);
+    }
+  });
+
+  test("a stopped member stays until it has committed, or has a successor", async (t) => {
+    const { consume, committed, members, log } = await scene(t);
+    const consumers = [consume({ autoCommit: false }), consume({ autoCommit: false })];
+    for (const consumer of consumers) await forms.loop(consumer, () => consumer.stop());
+    assert.match(log.join(), /uncommitted records/);
+    await consumers[1].commit();
+    await consumers[1].commit();
+    assert.deepEqual([await committed(), await members()], [1, 0]);
+  });
+
+  test("a cancelled poll loses nothing, and a seek voids earlier records", async (t) => {
+    const { topic, consume, committed } = await scene(t);
+    const consumer = consume({ autoCommit: false });
+    const controller = new AbortController();
+    const waiting = consumer.poll({ ...ALL, maxRecords: 4, signal: controller.signal });
+    await until(() => consumer.stats().lag === 3);
+    controller.abort();
+    await assert.rejects(waiting, { name: "AbortError" });
+    const records = await consumer.poll(ALL);
+    assert.deepEqual(offsets(records), [0, 1, 2]);
+    assert.equal(await consumer.commit(records[0]), true);
+    consumer.seek(topic, 0, 1);
+    assert.equal(await consumer.commit(records[2]), false);
+    assert.equal(await committed(), 1);
+  });
+
+  test("a handler whose work is not awaited commits nothing", async (t) => {
+    const { consume, committed } = await scene(t);
+    const skip = { onFailure: "skip", attempts: 1 };
+    for (const run of [
+      (consumer) => consumer.run(() => (function* () {})(), skip),
+      (consumer) =>
+        consumer.processBatches((records) => records.map(async () => {}), { ...skip, maxRecords: 3 }),
+      (consumer) => consumer.process(() => consumer.commit(), { ...skip, concurrency: 2 }),
+    ]) {
+      await assert.rejects(run(consume()), TypeError);
+    }
+    assert.equal(await committed(), 0);
+  });
+
+  test("a commit inside a handler leaves out a record that waits for a retry", async (t) => {
+    const { client, topic, consume, committed } = await scene(t, 2);
+    const consumer = consume();
+    await consumer.process(async ({ partition }) => {
+      if (partition === 1) return consumer.commit().then(() => consumer.stop());
+      await client.send(topic, { value: "v" }, { partition: 1 });
+      throw new RetryLater(3_600_000);
+    });
+    assert.equal(await committed(), 0);
+  });
+
+  test("a failed batch is repeated without a partition that has moved", async (t) => {
+    const { client, topic, consume } = await scene(t, 2);
+    await client.append(topic, Array(3).fill({ value: "v" }), { partition: 1 });
+    const [consumer, sizes] = [consume(), []];
+    const handle = (records) => {
+      sizes.push(records.length);
+      if (records.length === 6) throw new RetryLater(10);
+    };
+    const running = consumer.processBatches(handle, { maxRecords: 6, maxWaitMs: 3_600_000 });
+    await until(() => sizes.length > 0);
+    assert.deepEqual(offsets(await consume().poll(ALL)), [0, 1, 2]);
+    await until(() => sizes.at(-1) === 3);
+    await Promise.all([consumer.close(), running]);
+  });
+
+  test("onAssigned is repeated on request", async (t) => {
+    let calls = 0;
+    const onAssigned = ([each]) =>
+      ++calls < 3 ? Promise.reject(new RetryLater(0)) : [{ ...each, offset: 2 }];
+    assert.deepEqual(
+      offsets(await (await scene(t)).consume({ onAssigned }).poll({ ...ALL, maxRecords: 1 })),
+      [2],
+    );
+  });
+
+  test("a start beyond the end of the log is reported", async (t) => {
+    const { consume, log } = await scene(t);
+    const consumer = consume({ onAssigned: ([each]) => [{ ...each, offset: 99 }] });
+    await until(() => consumer.poll({ timeoutMs: 50 }).then(() => log.join().includes("offset 99")));
+  });
+
+  test("streams that read ahead cause a warning", async (t) => {
+    const { consume, log } = await scene(t);
+    for (const source of [consume(), Readable.from(consume().batches())]) {
+      void pipeline(source, new Writable({ objectMode: true, write: (_, __, done) => done() }));
+    }
+    await until(() => log.filter((line) => line.includes("reads ahead")).length === 2);
+  });
+
+  test("a reader from the latest record gets what is sent before its loop", async (t) => {
+    const { judge, topic } = await scene(t);
+    const reader = judge.read(topic, { start: "latest", signal: AbortSignal.timeout(60_000) });
+    await judge.append(topic, [{ value: "d" }]);
+    const seen = [];
+    await forms.loop(reader, (record) => seen.push(record.offset) && reader.stop());
+    assert.deepEqual(seen, [3]);
+  });
+});

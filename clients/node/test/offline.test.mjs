@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests what needs no broker: wrong use, the log, and the declared dependencies.
+import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
+import { createRequire } from "node:module";
+import { test } from "node:test";
+import { inspect } from "node:util";
+import { connect, RetryLater } from "taffrail";
+import { AdminService } from "taffrail/v1/admin_service_pb";
+import { Log, Outage, withStack } from "../build/log.js";
+import { relay } from "./support.mjs";
+
+async function offline(t, options) {
+  const log = [];
+  const address = await relay(t, { isDown: true });
+  const client = await connect([address, address], {
+    waitForBroker: false,
+    warn: (line) => log.push(line),
+    ...options,
+  });
+  t.after(() => client.close());
+  return { client, log, address };
+}
+
+test("wrong use is an error at once", async (t) => {
+  const { client, address } = await offline(t);
+  const consumer = client.consume("t", { group: "g" });
+  const [record, handle] = [{ value: "v" }, () => {}];
+  for (const call of [
+    () => connect({ brokers: [address] }),
+    () => connect(address, { lingerMs: NaN }),
+    () => connect(address, { token: "text" }),
+    () => connect(address, { token: handle, tokenFile: "file" }),
+    () => connect(address, { tlsCaPem: "" }),
+    () => client.send(undefined, record),
+    () => client.send("t", "v"),
+    () => client.send("t", { value: {} }),
+    () => client.send("t", { ...record, partition: 1 }),
+    () => client.send("t", { ...record, headers: ["ab", "cd"] }),
+    () => client.send("t", record, { key: "k" }),
+    () => client.send("t", record, { partition: -1 }),
+    () => client.append("t", record),
+    () => client.append("t", [record], { offset: 0 }),
+    () => client.flush(1_000),
+    () => client.close(AbortSignal.abort()),
+    () => client.read("t", "latest"),
+    () => client.read("t", { start: new Date(NaN) }),
+    () => client.consume("t"),
+    () => client.consume([], { group: "g" }),
+    () => client.consume("t", { group: "g", autoCommit: "false" }),
+    () => client.consume("t", { group: "g", *onRevoked() {} }),
+    () => client.createTopic("t", 3),
+    () => client.resetGroup("g"),
+    () => client.call(AdminService.method.deleteTopic, { topic: "t", dryRun: true }),
+    () => client.transactionalProducer("g").transaction(function* () {}),
+    () => client.transactionalProducer("g").transaction((tx) => tx.send("t", record, { key: "k" })),
+    () => consumer.run({ eachMessage: handle }),
+    () => consumer.run(handle, { concurrency: 2 }),
+    () => consumer.process(async function* () {}),
+    () => consumer.process(class {}),
+    () => consumer.process(handle, { attempts: 2 }),
+    () => consumer.processBatches(handle, { maxWaitMs: -1 }),
+    () => consumer.runTransactions(handle, { deadLetter: "d" }),
+    () => consumer.batches({ maxRecords: 5 }),
+    () => consumer.commit([]),
+    () => consumer.commit({ topic: "t", partition: 0, offset: 1 }),
+    () => consumer.pause("t"),
+    () => new RetryLater("soon"),
+  ]) {
+    await assert.rejects(async () => call(), { name: /TypeError|RangeError/ }, String(call));
+  }
+});
+
+test("a seek before the loop warns", async (t) => {
+  const { client, log } = await offline(t);
+  assert.equal(client.consume("t", { group: "g" }).seek("t", 0, 1), false);
+  assert.match(log.join(), /onAssigned/);
+});
+
+test("many sends share one listener of their signal", async (t) => {
+  const { client } = await offline(t);
+  const controller = new AbortController();
+  const { signal } = controller;
+  const sends = Array.from({ length: 50 }, () => client.send("t", { value: "v" }, { signal }));
+  assert.equal(getEventListeners(signal, "abort").length, 1);
+  controller.abort();
+  await Promise.all(sends.map((each) => assert.rejects(each, { name: "AbortError" })));
+  assert.equal(client.stats().buffered, 0);
+});
+
+test("a loop that awaits ready gives way to the event loop", async (t) => {
+  const { client } = await offline(t);
+  let hasRun = false;
+  setImmediate(() => (hasRun = true));
+  for (let calls = 0; !hasRun; await client.ready()) assert.ok(calls++ < 1e7);
+});
+
+test("printing a client or consumer shows no credentials", async (t) => {
+  const { client } = await offline(t, { tlsCaPem: "-----BEGIN secret" });
+  assert.doesNotMatch(inspect([client, client.consume("t", { group: "g" })], { depth: null }), /secret/);
+});
+
+test("the log adds up counts, and reports only long outages", () => {
+  const lines = [];
+  const log = new Log((line) => lines.push(line));
+  [1, 2, 3].forEach((count) => log.tally("subject", count, String));
+  log.flush();
+  assert.deepEqual(lines.splice(0), ["1", "5"]);
+  const outage = new Outage("it", log);
+  for (const length of [1_000, 70_000]) {
+    for (let now = 0; now < length; now += 500) outage.failed(new Error(), now);
+    outage.reached(length);
+  }
+  assert.deepEqual(
+    lines.map((line) => /\d+ s/.exec(line)[0]),
+    ["2 s", "62 s", "70 s"],
+  );
+});
+
+test("the message of an error stays on one line of the log", () => {
+  assert.match(withStack(new Error("a\n    at forged")), /^"Error: a\\n {4}at forged"\n +at .*offline/);
+  assert.ok(withStack(Object.create(null)));
+});
+
+test("the tests run with the lowest declared version of each dependency", () => {
+  const [{ dependencies }, { packages }] = ["../package.json", "../package-lock.json"].map(
+    createRequire(import.meta.url),
+  );
+  for (const [name, range] of Object.entries(dependencies))
+    assert.equal(range, `^${packages[`node_modules/${name}`].version}`);
+});
