@@ -6,12 +6,13 @@ import unittest
 from google.rpc import code_pb2, error_details_pb2
 
 from taffrail import TaffrailError
-from taffrail._entries import Extra, Gate, Ticket
+from taffrail._entries import Entry, Extra, Gate
 from taffrail._intake import Intake
 from taffrail._outbox import Identity, Outbox
 from taffrail._records import prepare
 from taffrail._settings import Settings
 from taffrail.v1 import log_service_pb2 as log
+from taffrail.v1.records_pb2 import Records
 
 
 class OutboxTest(unittest.TestCase):
@@ -22,9 +23,9 @@ class OutboxTest(unittest.TestCase):
 
     def add(self, count):
         records = [prepare("v", None, None, 0)] * count
-        entry = Ticket(), "t", records[0], 0, Extra(whole=records)
+        entry = Entry.of("t", records[0], 0, Extra(whole=records))
         self.outbox.add_whole(self.outbox.topics["t"], entry, 0)
-        return entry[0]._batch
+        return entry.batch
 
     def open_and_send(self):
         [opening], _ = self.outbox.take(10)
@@ -78,16 +79,16 @@ class OutboxTest(unittest.TestCase):
         for now in (tenths / 10 for tenths in range(1_300)):
             entry = new_entry("v")
             self.outbox.add(self.outbox.topics["t"], [entry], now, now)
-            pending[entry[0]] = now
+            pending[entry] = now
             self.outbox.take(now)
             self.outbox.expire(now)
-            ages += [now - pending.pop(each) for each in list(pending) if each._batch.done]
+            ages += [now - pending.pop(each) for each in list(pending) if each.batch.done]
         self.assertGreater(min(ages), 120)
         self.assertLess(max(ages), 124)
 
 
-def new_entry(value: str, gate: Gate | None = None):
-    return Ticket(), "t", prepare(value, None, None, 0), 0, gate and Extra(gate=gate)
+def new_entry(value: str, gate: Gate | None = None) -> Entry:
+    return Entry.of("t", prepare(value, None, None, 0), 0, gate and Extra(gate=gate))
 
 
 class IntakeTest(unittest.TestCase):
@@ -105,7 +106,8 @@ class IntakeTest(unittest.TestCase):
         self.intake.on_described("t", now)
 
     def buffered(self) -> bytes:
-        return b"".join(each[1][:1] for batch in self.outbox.pending() for each in batch.records)
+        plain = b"".join(each for batch in self.outbox.pending() for each in batch.content.pieces)
+        return b"".join(each.value[:1] for each in Records.FromString(plain).records)
 
     def test_a_small_record_waits_behind_a_large_one_until_that_is_withdrawn(self) -> None:
         self.describe()

@@ -9,9 +9,9 @@ import grpc
 
 from taffrail import _checks
 from taffrail._consumer import Consumer, Reader
-from taffrail._entries import OnDelivery, Ticket
+from taffrail._entries import Entry, OnDelivery
 from taffrail._members import MemberOptions
-from taffrail._producer import ClientStats
+from taffrail._producer import ClientStats, Producer
 from taffrail._records import Data, Headers, NewRecord, Stored
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
@@ -36,14 +36,17 @@ def connect(bootstrap: Addresses | None = None, **options: Unpack[Options]) -> "
     return Client(session)
 
 
-class Delivery(Ticket):
+class Delivery:
     """Record that is being sent."""
 
-    __slots__ = ()
+    __slots__ = ("_entry", "_producer")
+
+    _entry: Entry  # set by `send`, because a constructor would cost a frame
+    _producer: Producer
 
     def result(self, timeout: float | None = None) -> Stored:
         """Waits until the record is stored. Raises TaffrailError if it has failed."""
-        return run(self._producer.result(self, timeout))
+        return run(self._producer.result(self._entry, timeout))
 
 
 class TransactionalProducer:
@@ -121,11 +124,11 @@ class Client:
         if on_delivery is not None:
             _checks.plain_function("on_delivery", on_delivery)
         delivery = Delivery()
-        gate = self._producer.offer(
-            delivery, topic, value, key, headers, partition, timestamp_ms, on_delivery
-        )
-        if gate is not None:
-            run(self._producer.enter(gate))
+        producer = delivery._producer = self._producer
+        entry = producer.offer(topic, value, key, headers, partition, timestamp_ms, on_delivery)
+        delivery._entry = entry
+        if entry.extra is not None and entry.extra.gate:
+            run(producer.enter(entry))
         return delivery
 
     def append(

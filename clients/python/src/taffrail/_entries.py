@@ -3,7 +3,7 @@
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, TypeAlias
+from typing import TypeAlias
 
 from taffrail import _errors
 from taffrail._errors import TaffrailError
@@ -11,12 +11,20 @@ from taffrail._records import Prepared, Stored
 from taffrail._waiting import Signal
 from taffrail.v1 import records_pb2 as wire
 
-if TYPE_CHECKING:
-    from taffrail._producer import Producer
-
 OnDelivery: TypeAlias = Callable[[Stored | None, TaffrailError | None], object]
 """Callback that gets the place of a stored record and None, or None and the failure."""
 Payload: TypeAlias = tuple[wire.Compression, bytes]
+
+
+@dataclass(slots=True)
+class Content:
+    """Encoded records of a batch."""
+
+    base_ms: int
+    max_ms: int
+    pieces: list[bytes] = field(default_factory=list)
+    trace: tuple[tuple[str, str], ...] = ()
+    compressed: Payload | None = None
 
 
 @dataclass(eq=False, slots=True)
@@ -27,7 +35,7 @@ class Batch:
     partition: int
     created: float
     youngest: float  # time of its last record, from which the delivery timeout counts
-    records: list[Prepared] = field(default_factory=list)
+    content: Content | None = None  # until it is done
     count: int = 0
     size: int = 0
     listeners: list[tuple[int, OnDelivery]] = field(default_factory=list)  # with a record's index
@@ -35,7 +43,6 @@ class Batch:
     sealed: bool = False
     awaited: bool = False
     expected_offset: int | None = None
-    payload: Payload | None = None
     sequence: int | None = None
     maybe_stored: bool = False
     done: bool = False
@@ -56,16 +63,6 @@ class Batch:
         if extra.on_delivery is not None:
             self.listeners.append((index, extra.on_delivery))
             self.reported += 1
-
-
-class Ticket:
-    """Link from a call to its batch, once it has one. No constructor, which would cost a frame."""
-
-    __slots__ = ("_batch", "_index", "_producer")
-
-    _batch: Batch | None
-    _index: int
-    _producer: "Producer"
 
 
 class Gate:
@@ -97,18 +94,42 @@ class Extra:
     compressed: Payload | None = None  # replaces `whole` if that is too large
 
 
-Entry: TypeAlias = tuple[Ticket, str, Prepared, int | None, Extra | None]
-"""Call of `send` or `append`, with topic and partition. With `whole`, the size is that of all."""
+class Entry:
+    """Call of `send` or `append`. With `Extra.whole`, the size is that of all its records.
 
+    It is one flat object without a constructor. Each further object for a record costs about a
+    tenth more time, most of it in the garbage collector.
+    """
 
-def count_of(entry: Entry) -> int:
-    extra = entry[4]
-    return 1 if extra is None or extra.whole is None else len(extra.whole)
+    __slots__ = (
+        "batch", "extra", "headers", "index", "key",
+        "partition", "size", "time_ms", "topic", "value",
+    )  # fmt: skip
 
+    topic: str
+    partition: int | None
+    key: bytes | None
+    value: bytes | None
+    headers: list[wire.Header] | None
+    time_ms: int
+    size: int
+    extra: Extra | None
+    batch: Batch | None  # set by the producer's thread, after the index
+    index: int
 
-def size_of(entry: Entry) -> int:
-    return entry[2][4]
+    @staticmethod
+    def of(
+        topic: str, record: Prepared, partition: int | None = None, extra: Extra | None = None
+    ) -> "Entry":
+        entry = Entry()
+        entry.key, entry.value, entry.headers, entry.time_ms, entry.size = record
+        entry.topic, entry.partition, entry.extra, entry.batch = topic, partition, extra, None
+        return entry
 
+    @property
+    def count(self) -> int:
+        return 1 if self.extra is None or self.extra.whole is None else len(self.extra.whole)
 
-def gate_of(entry: Entry) -> Gate | None:
-    return entry[4].gate if entry[4] else None
+    @property
+    def gate(self) -> Gate | None:
+        return self.extra.gate if self.extra else None

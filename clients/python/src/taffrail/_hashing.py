@@ -9,6 +9,8 @@ from collections.abc import Sequence
 _SEED = 0x9747B28C
 _FACTOR = 0x5BD1E995
 _MIN_LANES = 4  # fewer keys are faster one by one
+_MAX_KNOWN_BYTES = 4 << 20
+_OVERHEAD_BYTES = 120  # of a key in a dictionary
 
 
 def murmur2(key: bytes) -> int:
@@ -25,7 +27,7 @@ def murmur2(key: bytes) -> int:
 
 
 def murmur2_all(keys: Sequence[bytes]) -> Sequence[int]:
-    """Returns the hash of each key. With many keys, that is about ten times as fast as a loop."""
+    """Returns the hash of each key. With many keys, that is several times as fast as a loop."""
     if len(set(map(len, keys))) == 1:
         return _of_equal_length(keys)
     by_length = defaultdict(list)
@@ -33,6 +35,27 @@ def murmur2_all(keys: Sequence[bytes]) -> Sequence[int]:
         by_length[len(key)].append(key)
     hashes = {length: iter(_of_equal_length(group)) for length, group in by_length.items()}
     return [next(hashes[len(key)]) for key in keys]
+
+
+class KeyHashes:
+    """Bounded cache in front of `murmur2_all`. For one thread at a time."""
+
+    def __init__(self) -> None:
+        self._known: dict[bytes, int] = {}
+        self._bytes = 0
+
+    def of(self, keys: Sequence[bytes]) -> Sequence[int]:
+        """Hashes all keys if one is new, which costs little more than picking the new ones."""
+        try:
+            return list(map(self._known.__getitem__, keys))
+        except KeyError:
+            hashes = murmur2_all(keys)
+        before = len(self._known)
+        self._known.update(zip(keys, hashes, strict=True))
+        self._bytes += (len(self._known) - before) * (_OVERHEAD_BYTES + max(map(len, keys)))
+        if self._bytes > _MAX_KNOWN_BYTES:
+            self._known, self._bytes = {}, 0
+        return hashes
 
 
 def _of_equal_length(keys: Sequence[bytes]) -> Sequence[int]:

@@ -5,7 +5,7 @@ from collections import defaultdict, deque
 from collections.abc import Iterable
 
 from taffrail import _errors
-from taffrail._entries import Batch, Entry, Ticket, count_of, gate_of, size_of
+from taffrail._entries import Batch, Entry
 from taffrail._errors import TaffrailError
 from taffrail._outbox import BATCH_HEADER_BYTES, Outbox, Topic
 from taffrail._settings import Settings
@@ -38,12 +38,12 @@ class Intake:
         runs: defaultdict[str, list[Entry]] = defaultdict(list)
         while waiting:
             entry = waiting.popleft()
-            extra = entry[4]
+            extra = entry.extra
             if extra is None or extra.gate is None:
-                runs[entry[1]].append(entry)
+                runs[entry.topic].append(entry)
                 continue
             self._add_runs(runs, since, now)
-            if self.room(reserved) < min(size_of(entry), self._settings.buffer_bytes):
+            if self.room(reserved) < min(entry.size, self._settings.buffer_bytes):
                 waiting.appendleft(entry)
                 return
             self._place(entry, now, now)
@@ -63,7 +63,7 @@ class Intake:
         return None if topic is None or topic.gone or name in self.held else topic
 
     def _place(self, entry: Entry, since: float, now: float) -> None:
-        topic, gate, extra = self._usable(entry[1]), gate_of(entry), entry[4]
+        topic, gate, extra = self._usable(entry.topic), entry.gate, entry.extra
         refusal = _refusal(topic, entry) if topic else None
         if topic is None or (refusal and now - topic.described >= _FRESH_SECONDS):
             self._hold(entry, since)
@@ -77,13 +77,13 @@ class Intake:
             self._end(entry, None)
 
     def _hold(self, entry: Entry, since: float) -> None:
-        self.held.setdefault(entry[1], deque()).append((since, entry))
-        self.held_records += count_of(entry)
-        self.held_bytes += size_of(entry)
+        self.held.setdefault(entry.topic, deque()).append((since, entry))
+        self.held_records += entry.count
+        self.held_bytes += entry.size
 
     def _release(self, entry: Entry) -> Entry:
-        self.held_records -= count_of(entry)
-        self.held_bytes -= size_of(entry)
+        self.held_records -= entry.count
+        self.held_bytes -= entry.size
         return entry
 
     def on_described(self, name: str, now: float) -> None:
@@ -109,7 +109,7 @@ class Intake:
             if not queue:
                 del self.held[name]
         for _ in range(len(self.waiting)):
-            gate = gate_of(self.waiting[0])
+            gate = self.waiting[0].gate
             if gate and gate.verdicts:
                 self._end(self.waiting.popleft(), gate.verdicts[0])
             else:
@@ -121,31 +121,30 @@ class Intake:
         while self.waiting:
             self._end(self.waiting.popleft(), error)
 
-    def tickets(self) -> list[Ticket]:
+    def entries(self) -> list[Entry]:
         held = (entry for queue in self.held.values() for _, entry in queue)
-        return [entry[0] for entry in (*held, *self.waiting)]
+        return [*held, *self.waiting]
 
     def _end(self, entry: Entry, error: TaffrailError | None) -> None:
         """Ends an entry outside of the outbox. If its call raises, no record counts as dropped."""
-        ticket, name, _, _, extra = entry
-        batch = Batch(name, -1, 0, 0, count=count_of(entry))
-        if extra:
+        batch = Batch(entry.topic, -1, 0, 0, count=entry.count)
+        if extra := entry.extra:
             if extra.gate and extra.gate.decide(error):
                 batch.count, extra.on_delivery = 0, None
             batch.listen(0, extra)
-        ticket._index, ticket._batch = 0, batch
+        entry.index, entry.batch = 0, batch
         self._outbox.complete(batch, error)
 
 
 def _accept_newest(entries: Iterable[Entry]) -> None:
-    for gate in filter(None, map(gate_of, entries)):
+    for gate in filter(None, (entry.gate for entry in entries)):
         if gate.verdicts and gate.verdicts[0] is None:  # so are all older ones
             return
         gate.decide(None)
 
 
 def _refusal(topic: Topic, entry: Entry) -> TaffrailError | None:
-    size, partition, extra = size_of(entry), entry[3], entry[4]
+    size, partition, extra = entry.size, entry.partition, entry.extra
     if extra and extra.compressed:
         size = len(extra.compressed[1])
     if size > topic.max_bytes:

@@ -8,13 +8,13 @@ from dataclasses import dataclass, field
 from itertools import takewhile
 from typing import NamedTuple
 
-from taffrail import _errors, _tracing
+from taffrail import _errors
 from taffrail._connection import backoff
-from taffrail._encoding import encode
-from taffrail._entries import Batch, Entry
+from taffrail._encoding import content_of, encode
+from taffrail._entries import Batch, Content, Entry
 from taffrail._errors import TaffrailError
-from taffrail._hashing import murmur2_all
-from taffrail._records import Prepared, compress
+from taffrail._hashing import KeyHashes
+from taffrail._records import compress
 from taffrail._settings import Settings
 from taffrail.v1 import log_service_pb2 as log
 
@@ -68,15 +68,14 @@ class Send(NamedTuple):
 
     slot: int
     batch: Batch
-    records: list[Prepared]  # the batch drops them if it fails meanwhile
+    content: Content  # the batch drops it if it fails meanwhile
     identity: Identity
     sequence: int
 
     def write_to(self, request: log.ProduceRequest, codec: str) -> None:
-        batch, records = self.batch, self.records
-        base_ms = records[0][3]
-        compression, payload = batch.payload or compress(encode(records, base_ms), codec)
-        for name, text in _tracing.first_context(filter(None, [each[2] for each in records])):
+        batch, content = self.batch, self.content
+        compression, payload = content.compressed or compress(b"".join(content.pieces), codec)
+        for name, text in content.trace:
             setattr(request, name, text)
         request.slot = self.slot
         if batch.expected_offset is not None:
@@ -86,8 +85,8 @@ class Send(NamedTuple):
             records=payload,
             last_offset_delta=batch.count - 1,
             record_count=batch.count,
-            base_timestamp_ms=base_ms,
-            max_timestamp_ms=max([each[3] for each in records]),
+            base_timestamp_ms=content.base_ms,
+            max_timestamp_ms=content.max_ms,
             producer_id=self.identity.producer_id,
             producer_epoch=self.identity.epoch,
             base_sequence=self.sequence,
@@ -107,6 +106,7 @@ class Outbox:
         self._settings = settings
         self._on_done = on_done
         self._slots: dict[int, Writer] = {}
+        self._hashes = KeyHashes()
         self._last_slot = 0
         self._heard = 0.0
         self._unanswered_since: float | None = None
@@ -139,26 +139,33 @@ class Outbox:
         return topic.sticky
 
     def add(self, topic: Topic, entries: list[Entry], since: float, now: float) -> None:
-        """Adds single records that arrived between two times, and fills in their tickets."""
-        limit = min(self._settings.batch_bytes, topic.max_bytes)
+        """Adds single records that arrived between two times."""
+        limit, count = min(self._settings.batch_bytes, topic.max_bytes), topic.partition_count
+        hashes = self._hashes.of([entry.key or b"" for entry in entries])
         tails: dict[int | None, Batch] = {}
-        added = 0
-        for entry, partition in zip(entries, _partitions(topic, entries), strict=True):
-            ticket, _, record, _, extra = entry
-            size = record[4]
+        added: dict[Batch, list[Entry]] = {}
+        total = 0
+        for entry, hashed in zip(entries, hashes, strict=True):
+            partition, size = entry.partition, entry.size
+            if partition is None and entry.key is not None:
+                partition = (hashed & 0x7FFFFFFF) % count
             batch = tails.get(partition)
             if batch is None or batch.sealed or batch.size + size > limit:
                 batch = tails[partition] = self._tail(topic, partition, limit - size, since)
                 batch.youngest = now
-            if extra is not None:
-                batch.listen(batch.count, extra)
-            ticket._index = batch.count
-            ticket._batch = batch
-            batch.records.append(record)
+                added.setdefault(batch, [])
+            if entry.extra is not None:
+                batch.listen(batch.count, entry.extra)
+            entry.index = batch.count
+            entry.batch = batch
+            added[batch].append(entry)
             batch.count += 1
             batch.size += size
-            added += size
-        self.buffered += added
+            total += size
+        for batch, own in added.items():
+            batch.content = batch.content or Content(own[0].time_ms, own[0].time_ms)
+            encode(own, batch.content)
+        self.buffered += total
         self.buffered_records += len(entries)
 
     def _tail(self, topic: Topic, partition: int | None, max_size: int, now: float) -> Batch:
@@ -178,16 +185,17 @@ class Outbox:
 
     def add_whole(self, topic: Topic, entry: Entry, now: float) -> None:
         """Adds records as a batch of their own, which is stored as a whole or not at all."""
-        ticket, _, record, _, extra = entry
+        partition, extra = entry.partition, entry.extra
         assert extra and extra.whole
-        [partition] = _partitions(topic, [entry])
+        if partition is None and entry.key is not None:
+            partition = (self._hashes.of([entry.key])[0] & 0x7FFFFFFF) % topic.partition_count
         writer = self._writer(topic, self._keyless(topic) if partition is None else partition)
         batch = self._open_batch(writer, now)
-        batch.records, batch.count, batch.size = extra.whole, len(extra.whole), record[4]
+        batch.content, batch.count, batch.size = content_of(extra.whole), entry.count, entry.size
         batch.sealed, batch.expected_offset = True, extra.expected_offset
-        batch.payload = extra.compressed if batch.size > topic.max_bytes else None
+        batch.content.compressed = extra.compressed if batch.size > topic.max_bytes else None
         batch.listen(0, extra)
-        ticket._index, ticket._batch = 0, batch
+        entry.index, entry.batch = 0, batch
         self.buffered += batch.size
         self.buffered_records += batch.count
 
@@ -252,7 +260,8 @@ class Outbox:
                 batch.sequence = writer.next_sequence
                 writer.next_sequence = (writer.next_sequence + batch.count) & 0x7FFFFFFF
             writer.sent += 1
-            yield Send(writer.slot, batch, batch.records, writer.identity, batch.sequence)
+            assert batch.content
+            yield Send(writer.slot, batch, batch.content, writer.identity, batch.sequence)
 
     def on_response(self, response: log.ProduceResponse, now: float) -> None:
         self._heard, self._unanswered_since, self._error = now, None, None
@@ -358,20 +367,10 @@ class Outbox:
     def complete(self, batch: Batch, error: TaffrailError | None) -> None:
         """Ends a batch. `done` is set last, because callers read it without a lock."""
         batch.error = error and _errors.with_outcome(error, batch.maybe_stored)
-        batch.sealed, batch.records = True, []
+        batch.sealed, batch.content = True, None
         self._on_done(batch)
         batch.done = True
         batch.finished.notify()
-
-
-def _partitions(topic: Topic, entries: list[Entry]) -> list[int | None]:
-    """Returns the partition of each entry, or None if it has neither a partition nor a key."""
-    keys = [entry[2][0] or b"" for entry in entries]
-    count = topic.partition_count
-    return [
-        (hashed & 0x7FFFFFFF) % count if entry[3] is None and entry[2][0] is not None else entry[3]
-        for entry, hashed in zip(entries, murmur2_all(keys), strict=True)
-    ]
 
 
 def _youngest_to_fail(writer: Writer) -> float:

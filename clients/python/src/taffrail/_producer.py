@@ -9,8 +9,8 @@ from time import monotonic, time_ns
 from typing import TypedDict
 
 from taffrail import _checks, _errors, _tracing
-from taffrail._encoding import encode
-from taffrail._entries import Batch, Extra, Gate, OnDelivery, Ticket
+from taffrail._encoding import content_of
+from taffrail._entries import Batch, Entry, Extra, Gate, OnDelivery
 from taffrail._errors import TaffrailError
 from taffrail._outage import LOG
 from taffrail._records import (
@@ -22,6 +22,7 @@ from taffrail._records import (
     Stored,
     compress,
     prepare,
+    to_bytes,
 )
 from taffrail._sender import Flush, Sender
 from taffrail._waiting import Process, Signal, Steps
@@ -55,7 +56,6 @@ class Producer:
 
     def offer(
         self,
-        ticket: Ticket,
         name: str,
         value: Data | None,
         key: Data | None,
@@ -63,47 +63,50 @@ class Producer:
         partition: int | None,
         time_ms: int | None,
         on_delivery: OnDelivery | None,
-    ) -> Gate | None:
-        """Queues a record. If that returns a gate, the caller must wait with `enter`.
+    ) -> Entry:
+        """Queues a record. If its entry has a gate, the caller must wait with `enter`.
 
         The common case calls no Python function, because each one adds a tenth to a record's cost.
         """
-        if type(key) is str:
-            key = key.encode()
+        if type(key) is not bytes and key is not None:
+            key = key.encode() if type(key) is str else to_bytes(key)
         if type(value) is str:
             value = value.encode()
-        record: Prepared
-        if type(value) is bytes and type(key) is bytes and headers is None and time_ms is None:
-            size = RECORD_OVERHEAD_BYTES + len(key) + len(value)
-            record = key, value, None, time_ns() // 1_000_000, size
-        else:
-            record = prepare(value, key, headers, time_ms)
-        sender, extra = self._sender, None
         if partition is not None and type(partition) is not int:
             partition = _partition(partition)
-        if on_delivery is not None or sender.is_traced:
-            [record], spans = self._traced(name, [record])
-            extra = Extra(on_delivery, spans)
-        topic, size = sender.topics.get(name), record[4]
+        sender = self._sender
+        if type(value) is bytes and headers is None and time_ms is None and not sender.is_traced:
+            entry = Entry()
+            entry.topic = name
+            entry.partition = partition
+            entry.key = key
+            entry.value = value
+            entry.headers = entry.batch = None
+            entry.extra = None if on_delivery is None else Extra(on_delivery)
+            entry.time_ms = time_ns() // 1_000_000
+            entry.size = RECORD_OVERHEAD_BYTES + len(value) + (0 if key is None else len(key))
+        else:
+            [record], spans = self._traced(name, [prepare(value, key, headers, time_ms)])
+            extra = Extra(on_delivery, spans) if spans or on_delivery is not None else None
+            entry = Entry.of(name, record, partition, extra)
+        topic = sender.topics.get(name)
+        sender.spent = spent = sender.spent + entry.size
         if (
             topic is None
             or topic.gone
-            or size > topic.max_bytes
+            or entry.size > topic.max_bytes
             or (partition is not None and not 0 <= partition < topic.partition_count)
-            or sender.spent + size > sender.allowance
+            or spent > sender.allowance
             or not sender.accepting
             or self._forks != Process.forks
         ):
-            return self._queue(ticket, name, record, partition, extra or Extra())
-        ticket._producer = self
-        ticket._batch = None
-        sender.arrivals.append((ticket, name, record, partition, extra))
-        sender.spent += size
+            return self._queue(entry)
+        sender.arrivals.append(entry)
         if sender.is_idle:
             sender.ring()
-            if sender.is_stopping and ticket._batch is None:  # closed since the check above
+            if sender.is_stopping and entry.batch is None:  # closed since the check above
                 raise _errors.with_outcome(_errors.closed(), not sender.has_ended)
-        return None
+        return entry
 
     def _traced(
         self, name: str, records: list[Prepared]
@@ -113,22 +116,22 @@ class Producer:
         begun = [_tracing.tracer().begin(name, record) for record in records]
         return [record for record, _ in begun], tuple(end for _, end in begun)
 
-    def _queue(
-        self, ticket: Ticket, name: str, record: Prepared, partition: int | None, extra: Extra
-    ) -> Gate:
+    def _queue(self, entry: Entry) -> Entry:
+        """Queues an entry with a gate."""
         Process.require(self._forks)
-        _checks.text("topic", name)
+        _checks.text("topic", entry.topic)
         if not self._sender.accepting:
             raise _errors.closed()
-        gate = extra.gate = Gate()
-        ticket._producer, ticket._batch = self, None
-        self._sender.arrivals.append((ticket, name, record, partition, extra))
-        self._sender.spent += record[4]
+        entry.extra = entry.extra or Extra()
+        entry.extra.gate = Gate()
+        self._sender.arrivals.append(entry)
         self._sender.hurry()
-        return gate
+        return entry
 
-    def enter(self, gate: Gate) -> Steps[None]:
+    def enter(self, entry: Entry) -> Steps[None]:
         """Waits until records are accepted. If the wait is cancelled before, they are not sent."""
+        gate = entry.gate
+        assert gate
         try:
             yield from self._until(gate.decided, lambda: gate.verdicts, math.inf)
         finally:
@@ -147,9 +150,10 @@ class Producer:
         if not all(isinstance(each, tuple | list) and len(each) == 4 for each in records):
             raise TypeError("append needs a list of taffrail.NewRecord")
         whole, spans = self._traced(name, [prepare(*record) for record in records])
-        ticket, extra = Ticket(), Extra(spans=spans, whole=whole, expected_offset=offset)
-        yield from self.enter(self._queue(ticket, name, _summary(whole), partition, extra))
-        return (yield from self.result(ticket, None))
+        extra = Extra(spans=spans, whole=whole, expected_offset=offset)
+        entry = self._queue(Entry.of(name, _summary(whole), partition, extra))
+        yield from self.enter(entry)
+        return (yield from self.result(entry, None))
 
     def store(
         self, name: str, record: Prepared, cancelled: Callable[[], bool] | None = None
@@ -158,42 +162,43 @@ class Producer:
 
         `flush` never reports its failure, because the original record then stays uncommitted.
         """
-        ticket, compressed = Ticket(), compress(encode([record], record[3]), "zstd")
+        compressed = compress(b"".join(content_of([record]).pieces), "zstd")
         extra = Extra(lambda stored, error: None, whole=[record], compressed=compressed)
-        gate = self._queue(ticket, name, record, None, extra)
+        entry = self._queue(Entry.of(name, record, None, extra))
+        assert entry.gate
         try:
-            while not (yield from self._await(ticket, monotonic() + _POLL_SECONDS)):
+            while not (yield from self._await(entry, monotonic() + _POLL_SECONDS)):
                 if cancelled and cancelled():
                     return None
         finally:
-            gate.decide(_WITHDRAWN)
-        return (yield from self.result(ticket, None))
+            entry.gate.decide(_WITHDRAWN)
+        return (yield from self.result(entry, None))
 
     def require_topic(self, name: str) -> Steps[None]:
         """Raises if a topic does not exist. Returns if no broker can say."""
-        yield from self.enter(self._queue(Ticket(), name, _summary([]), None, Extra(whole=[])))
+        yield from self.enter(self._queue(Entry.of(name, _summary([]), None, Extra(whole=[]))))
 
     # Results
 
-    def result(self, ticket: Ticket, timeout: float | None) -> Steps[Stored]:
+    def result(self, entry: Entry, timeout: float | None) -> Steps[Stored]:
         if timeout is not None and timeout < 0:  # the rest of a deadline that has passed
             timeout = 0
-        batch = yield from self._await(ticket, _checks.deadline(timeout))
+        batch = yield from self._await(entry, _checks.deadline(timeout))
         if batch is None:
             raise TimeoutError("the record is not acknowledged yet, and is still being sent")
         if error := batch.failure():
             batch.reported = batch.count
             raise error
-        return batch.place(ticket._index)
+        return batch.place(entry.index)
 
-    def _await(self, ticket: Ticket, deadline: float) -> Steps[Batch | None]:
-        """Ends the linger of a ticket's batch. Returns the batch if it is done in time."""
-        if not (ticket._batch and (ticket._batch.sealed or ticket._batch.awaited)):
+    def _await(self, entry: Entry, deadline: float) -> Steps[Batch | None]:
+        """Ends the linger of an entry's batch. Returns the batch if it is done in time."""
+        if not (entry.batch and (entry.batch.sealed or entry.batch.awaited)):
             Process.require(self._forks)
-            placed = self._sender.wanted.setdefault(ticket, Signal())
+            placed = self._sender.wanted.setdefault(entry, Signal())
             self._sender.hurry()
-            yield from self._until(placed, lambda: ticket._batch, deadline)
-        batch = ticket._batch
+            yield from self._until(placed, lambda: entry.batch, deadline)
+        batch = entry.batch
         return batch if batch and (yield from self._done(batch, deadline)) else None
 
     def _done(self, batch: Batch, deadline: float) -> Steps[bool]:
@@ -240,8 +245,8 @@ class Producer:
             for batch in flush.batches or ():
                 if not (yield from self._done(batch, deadline)):
                     return False
-            for ticket in flush.tickets:
-                if not (yield from self._await(ticket, deadline)):
+            for entry in flush.entries:
+                if not (yield from self._await(entry, deadline)):
                     return False
         return (yield from self.await_callbacks(deadline))
 

@@ -48,7 +48,7 @@ class Stored(NamedTuple):
     offset: int | None
 
 
-def _to_bytes(data: Data | None) -> bytes | None:
+def to_bytes(data: Data | None) -> bytes | None:
     if isinstance(data, str):
         return data.encode()
     if data is None or isinstance(data, bytes):
@@ -61,7 +61,7 @@ def _to_bytes(data: Data | None) -> bytes | None:
 def _header(pair: tuple[str, Data]) -> wire.Header:
     match pair:
         case [str() | bytes(), _]:  # a text of two letters is no such sequence
-            return wire.Header(key=pair[0], value=_to_bytes(pair[1]))
+            return wire.Header(key=pair[0], value=to_bytes(pair[1]))
     raise TypeError("headers must be a mapping, or pairs of a name and a value")
 
 
@@ -70,9 +70,9 @@ def prepare(
 ) -> Prepared:
     """Checks a record, so that adding it to a batch cannot fail halfway."""
     if type(value) is not bytes:
-        value = _to_bytes(value)
+        value = to_bytes(value)
     if type(key) is not bytes:
-        key = _to_bytes(key)
+        key = to_bytes(key)
     if time_ms is None:
         time_ms = time.time_ns() // 1_000_000
     elif isinstance(time_ms, bool) or not isinstance(time_ms, int) or not 0 <= time_ms < 1 << 62:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 from taffrail import _tracing
 from taffrail._connection import Connection
-from taffrail._entries import Batch, Entry, Ticket, gate_of, size_of
+from taffrail._entries import Batch, Entry
 from taffrail._errors import TaffrailError
 from taffrail._intake import Intake
 from taffrail._lookup import Lookup
@@ -30,7 +30,7 @@ _MAX_UNSEEN_FAILURES = 1_000
 class Flush:
     """Request for all that is not acknowledged yet."""
 
-    tickets: list[Ticket] = field(default_factory=list)
+    entries: list[Entry] = field(default_factory=list)
     batches: list[Batch] | None = None  # set last
     answered: Signal = field(default_factory=Signal)
 
@@ -47,7 +47,7 @@ class Sender:
         # Written by callers
         self.arrivals: list[Entry] = []
         self.spent = 0  # bytes, so far. A lost update does no harm beyond the next turn
-        self.wanted: dict[Ticket, Signal] = {}
+        self.wanted: dict[Entry, Signal] = {}
         self.flushes: deque[Flush] = deque()
         self.accepting = True
         self.is_open = False  # `connect` has returned
@@ -111,8 +111,8 @@ class Sender:
         """Returns the number and the bytes of accepted records that are not done."""
         arrivals = self.arrivals[:]
         records, size, taken = self._in_turn or (*self._placed(), [])
-        entries = (*taken, *(entry for entry in arrivals if entry[0]._batch is None))
-        sizes = {entry[0]: size_of(entry) for entry in entries if not gate_of(entry)}
+        entries = (*taken, *(entry for entry in arrivals if entry.batch is None))
+        sizes = {entry: entry.size for entry in entries if not entry.gate}
         return records + len(sizes), size + sum(sizes.values())
 
     def _placed(self) -> tuple[int, int]:
@@ -180,12 +180,12 @@ class Sender:
             self._stream.work.notify()
 
     def _answer(self, flushes: list[Flush]) -> None:
-        for ticket in self.wanted.copy():
-            if ticket._batch:
-                ticket._batch.awaited = True
-                self.wanted.pop(ticket).notify()
+        for entry in self.wanted.copy():
+            if entry.batch:
+                entry.batch.awaited = True
+                self.wanted.pop(entry).notify()
         for flush in flushes:
-            flush.tickets = self._intake.tickets()
+            flush.entries = self._intake.entries()
             flush.batches = self._outbox.pending()
             for batch in flush.batches:
                 batch.awaited = True

@@ -2,10 +2,12 @@
 """Spans of sent records (docs/traces.md). OpenTelemetry is used only if the application has it."""
 
 import functools
+import re
 import sys
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
+from taffrail._connection import Metadata
 from taffrail._entries import OnDelivery
 from taffrail._errors import TaffrailError
 from taffrail._records import Prepared, Record, Stored, prepare
@@ -16,8 +18,8 @@ if TYPE_CHECKING:
     from opentelemetry.trace import Span
 
 _NAMES = ("traceparent", "tracestate")
-_MAX_STATE_BYTES = 512  # a broker keeps no more
-_PARENT_BYTES = 55
+_PARENT = re.compile(rb"[0-9a-f-]{55}")
+_STATE = re.compile(rb"[ -~]{1,512}")  # a broker keeps no more
 
 
 def trace_context(record: Record) -> "Context":
@@ -31,24 +33,18 @@ def trace_context(record: Record) -> "Context":
     return TraceContextTextMapPropagator().extract(carrier)
 
 
-def first_context(records: Iterable[Iterable[wire.Header]]) -> tuple[tuple[str, str], ...]:
-    """Returns the context for a request, from the headers of its first record that is sampled.
+def choose(chosen: Metadata, headers: Iterable[wire.Header]) -> Metadata:
+    """Returns the context for a request after a further record: that of its first sampled one.
 
     Without one, any context serves, so that the broker does not sample the request by itself.
     """
-    chosen: dict[str, bytes] = {}
-    for headers in records:
-        found = {each.key: each.value for each in headers if each.key in _NAMES}
-        if len(parent := found.get("traceparent", b"")) == _PARENT_BYTES:
-            if parent[-1] in b"13579bdf":
-                chosen = found
-                break
-            chosen = chosen or found
-    return tuple(
-        (name, data.decode())
-        for name, data in chosen.items()
-        if len(data) <= _MAX_STATE_BYTES and data.isascii() and data.decode().isprintable()
-    )
+    if chosen and chosen[0][1][-1] in "13579bdf":
+        return chosen
+    found = {each.key: each.value for each in headers if each.key in _NAMES}
+    if not found or not _PARENT.fullmatch(found.get("traceparent", b"")):
+        return chosen
+    names = _NAMES if _STATE.fullmatch(found.get("tracestate", b"")) else _NAMES[:1]
+    return tuple((name, found[name].decode()) for name in names)
 
 
 class Tracer:

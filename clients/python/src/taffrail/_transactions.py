@@ -14,7 +14,6 @@ from taffrail._records import Data, Headers, prepare
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, Steps, in_thread, result_of
 from taffrail.v1 import transaction_service_pb2 as api
-from taffrail.v1.records_pb2 import Header
 from taffrail.v1.transaction_service_pb2_grpc import TransactionServiceStub
 
 _CLOSE_SECONDS = 3.0  # the cluster closes an unused writer by itself later
@@ -30,7 +29,7 @@ class Transaction:
         self._last: tuple[str, int | None] | None = None
         self._is_traced = _tracing.is_set_up()
         self._open_spans: list[OnDelivery] = []
-        self._headers: list[list[Header]] = []
+        self._trace: Metadata = ()
 
     def send(
         self,
@@ -62,7 +61,7 @@ class Transaction:
                 end_span(None, None)
         key, value, encoded, time_ms, _ = record
         if encoded:
-            self._headers.append(encoded)
+            self._trace = _tracing.choose(self._trace, encoded)
         entries[-1].records.add(key=key, value=value, headers=encoded, timestamp_ms=time_ms)
 
     def _end_spans(self, error: TaffrailError | None) -> None:
@@ -118,9 +117,8 @@ class Writer:
         lacks_name = self._terms.name and not self._terms.replaces
         if not request.records and not spans and not lacks_name:
             return
-        trace = _tracing.first_context(transaction._headers)
         try:
-            yield from result_of(in_thread(lambda: self._commit(request, trace)))
+            yield from result_of(in_thread(lambda: self._commit(request, transaction._trace)))
         except BaseException as error:  # also a cancellation: under new grants, any outcome is safe
             self._rewind()
             transaction._end_spans(error if isinstance(error, TaffrailError) else _ABORTED)

@@ -11,9 +11,9 @@ import grpc
 
 from taffrail import _checks, _event_loop
 from taffrail._aio_consumer import Consumer, Reader
-from taffrail._entries import OnDelivery, Ticket
+from taffrail._entries import Entry, OnDelivery
 from taffrail._members import MemberOptions
-from taffrail._producer import ClientStats
+from taffrail._producer import ClientStats, Producer
 from taffrail._records import Data, Headers, NewRecord, Stored
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
@@ -45,13 +45,16 @@ def connect(bootstrap: Addresses | None = None, **options: Unpack[Options]) -> "
     return Client(session, token)
 
 
-class Delivery(Ticket):
+class Delivery:
     """Record that is being sent."""
 
-    __slots__ = ()
+    __slots__ = ("_entry", "_producer")
+
+    _entry: Entry  # set by `send`, because a constructor would cost a frame
+    _producer: Producer
 
     async def result(self, timeout: float | None = None) -> Stored:
-        return await run_async(self._producer.result(self, timeout))
+        return await run_async(self._producer.result(self._entry, timeout))
 
 
 class TransactionalProducer:
@@ -117,11 +120,11 @@ class Client:
             _checks.plain_function("on_delivery", on_delivery)
             on_delivery = _event_loop.on_this_loop(on_delivery)
         delivery = Delivery()
-        gate = self._producer.offer(
-            delivery, topic, value, key, headers, partition, timestamp_ms, on_delivery
-        )
-        if gate is not None:
-            await run_async(self._producer.enter(gate))
+        producer = delivery._producer = self._producer
+        entry = producer.offer(topic, value, key, headers, partition, timestamp_ms, on_delivery)
+        delivery._entry = entry
+        if entry.extra is not None and entry.extra.gate:
+            await run_async(producer.enter(entry))
         if time.monotonic() > self._turn_end:  # only now, so that no later call overtakes this one
             await asyncio.sleep(0)
             self._turn_end = time.monotonic() + _TURN_SECONDS
