@@ -78,7 +78,7 @@ public final class SecretFile {
     }
 
     /** Returns all certificates of a file, at least one. */
-    static List<X509Certificate> certificates(Path file) throws IOException {
+    static List<X509Certificate> certificates(Pem file) throws IOException {
         List<X509Certificate> certificates = new ArrayList<>();
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");
@@ -99,7 +99,7 @@ public final class SecretFile {
      * the form of PKCS #8, PKCS #1 or SEC 1. The label does not decide, because some tools write
      * the wrong one.
      */
-    static Optional<PrivateKey> key(Path file, PublicKey certified) throws IOException {
+    static Optional<PrivateKey> key(Pem file, PublicKey certified) throws IOException {
         MatchResult block =
                 blocks(file, "(RSA |EC )?PRIVATE KEY", "unencrypted private key").get(0);
         try {
@@ -121,10 +121,10 @@ public final class SecretFile {
         }
     }
 
-    private static List<MatchResult> blocks(Path file, String label, String what)
+    private static List<MatchResult> blocks(Pem file, String label, String what)
             throws IOException {
         List<MatchResult> blocks =
-                BLOCK.matcher(text(file))
+                BLOCK.matcher(file.text())
                         .results()
                         .filter(block -> block.group(1).matches(label))
                         .toList();

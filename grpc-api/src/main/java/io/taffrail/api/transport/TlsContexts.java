@@ -43,7 +43,12 @@ public final class TlsContexts {
 
     /** Returns trust in the CAs of a PEM file, or in those of the JDK if there is none. */
     public static X509TrustManager trust(Optional<Path> file) throws IOException {
-        return trust(file.isPresent() ? SecretFile.certificates(file.get()) : List.of());
+        return trust(file.isPresent() ? SecretFile.certificates(Pem.read(file.get())) : List.of());
+    }
+
+    /** Returns trust in the CAs of a PEM text. */
+    public static X509TrustManager trust(Pem authorities) throws IOException {
+        return trust(SecretFile.certificates(authorities));
     }
 
     /** Returns trust in these CAs, or in those of the JDK if there are none. */

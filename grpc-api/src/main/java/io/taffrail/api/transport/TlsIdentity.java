@@ -25,11 +25,11 @@ public final class TlsIdentity {
     private static final String USUAL_KEYS = "use RSA, or EC with P-256 or P-384";
     private static final String ANY_USAGE = "2.5.29.37.0";
 
-    private final Path file;
+    private final Pem file;
     private final List<X509Certificate> chain;
     private final PrivateKey key;
 
-    private TlsIdentity(Path file, List<X509Certificate> chain, PrivateKey key) {
+    private TlsIdentity(Pem file, List<X509Certificate> chain, PrivateKey key) {
         this.file = file;
         this.chain = chain;
         this.key = key;
@@ -37,6 +37,11 @@ public final class TlsIdentity {
 
     /** Reads both from PEM files, and checks that they belong together. */
     public static TlsIdentity read(Path certificate, Path key) throws IOException {
+        return of(Pem.read(certificate), Pem.read(key));
+    }
+
+    /** Parses both, and checks that they belong together. */
+    public static TlsIdentity of(Pem certificate, Pem key) throws IOException {
         List<X509Certificate> chain = SecretFile.certificates(certificate);
         Optional<PrivateKey> own = keyOf(chain.get(0), key);
         if (own.isEmpty()) {
@@ -46,7 +51,7 @@ public final class TlsIdentity {
         return new TlsIdentity(certificate, chain, own.get());
     }
 
-    private static Optional<PrivateKey> keyOf(X509Certificate certificate, Path file)
+    private static Optional<PrivateKey> keyOf(X509Certificate certificate, Pem file)
             throws IOException {
         PublicKey certified = certificate.getPublicKey();
         return SIGNATURES.containsKey(certified.getAlgorithm())
@@ -67,7 +72,7 @@ public final class TlsIdentity {
     }
 
     /** Returns why a key cannot be used with the first certificate. */
-    private static String mismatch(Path file, List<X509Certificate> chain, Path key)
+    private static String mismatch(Pem file, List<X509Certificate> chain, Pem key)
             throws IOException {
         for (X509Certificate other : chain.subList(1, chain.size())) {
             if (keyOf(other, key).isPresent()) {
@@ -87,7 +92,7 @@ public final class TlsIdentity {
     }
 
     /** Checks what the JDK's key store would refuse without saying why. */
-    private static void requireOrder(Path file, List<X509Certificate> chain) throws IOException {
+    private static void requireOrder(Pem file, List<X509Certificate> chain) throws IOException {
         for (int i = 1; i < chain.size(); i++) {
             X509Certificate before = chain.get(i - 1);
             X500Principal subject = chain.get(i).getSubjectX500Principal();
@@ -136,7 +141,7 @@ public final class TlsIdentity {
         }
     }
 
-    private static String unusualKey(Path file, PublicKey key) {
+    private static String unusualKey(Pem file, PublicKey key) {
         return "%s has a key of the type %s, which most nodes and clients refuse: %s"
                 .formatted(file, typeOf(key), USUAL_KEYS);
     }
@@ -166,7 +171,7 @@ public final class TlsIdentity {
 
     /** Returns the file of the certificate. */
     public Path file() {
-        return file;
+        return Path.of(file.origin());
     }
 
     /** Returns the certificate, followed by those of intermediate CAs. */
