@@ -8,6 +8,8 @@
       <pattern>%level: %plainMessage%n</pattern>
     </encoder>
   </appender>
+  <!-- The commands report outages and failed records by themselves. -->
+  <logger name="io.taffrail.client.health" level="OFF"/>
   <root level="WARN">
     <appender-ref ref="stderr"/>
   </root>

@@ -64,6 +64,7 @@ public final class Connection {
     public static ClientSettings settings(String bootstrap) {
         return ClientSettings.of(bootstrap)
                 .withClientId("taffrail-cli")
+                .withExitTimeout(Duration.ZERO) // Ctrl-C must not wait for a broker
                 .withConnectTimeout(CONNECT_TIMEOUT);
     }
 }

@@ -6,7 +6,9 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.regex.Pattern;
 
 /**
@@ -24,6 +26,11 @@ import java.util.regex.Pattern;
  * @param credentials files for a secured cluster; default none
  * @param clusterId id of the cluster, a UUID; default: that of the first broker that answers. The
  *     client treats brokers of other clusters as unreachable (WRONG_CLUSTER).
+ * @param waitForBroker whether the first send and poll need a broker, and fail after {@code
+ *     connectTimeout} without one; default true. If false, the program can start during an outage:
+ *     producers buffer, and polls return no records.
+ * @param exitTimeout time that the end of the JVM waits for the records of producers that are still
+ *     open; default 10 s. Zero registers no shutdown hook.
  */
 public record ClientSettings(
         List<HostPort> bootstrap,
@@ -32,7 +39,9 @@ public record ClientSettings(
         Duration requestTimeout,
         Duration keepAlive,
         Credentials credentials,
-        Optional<String> clusterId) {
+        Optional<String> clusterId,
+        boolean waitForBroker,
+        Duration exitTimeout) {
     private static final Pattern UUID =
             Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
     private static final Duration LEAST_KEEP_ALIVE = Duration.ofSeconds(10);
@@ -48,6 +57,9 @@ public record ClientSettings(
                     "clusterId is '" + clusterId.get() + "', but must be a UUID");
         }
         clusterId = clusterId.map(id -> id.toLowerCase(Locale.ROOT));
+        Objects.requireNonNull(clientId, "clientId");
+        Objects.requireNonNull(credentials, "credentials");
+        Positive.checkNotNegative("exitTimeout", exitTimeout);
         Positive.check("connectTimeout", connectTimeout);
         Positive.check("requestTimeout", requestTimeout);
         if (keepAlive.compareTo(LEAST_KEEP_ALIVE) < 0) {
@@ -58,6 +70,27 @@ public record ClientSettings(
                             + LEAST_KEEP_ALIVE.toSeconds()
                             + " s and above");
         }
+    }
+
+    /** Creates settings with the defaults of {@code waitForBroker} and {@code exitTimeout}. */
+    public ClientSettings(
+            List<HostPort> bootstrap,
+            String clientId,
+            Duration connectTimeout,
+            Duration requestTimeout,
+            Duration keepAlive,
+            Credentials credentials,
+            Optional<String> clusterId) {
+        this(
+                bootstrap,
+                clientId,
+                connectTimeout,
+                requestTimeout,
+                keepAlive,
+                credentials,
+                clusterId,
+                true,
+                Duration.ofSeconds(10));
     }
 
     /** Creates settings without a cluster id. */
@@ -111,27 +144,61 @@ public record ClientSettings(
                 requestTimeout,
                 keepAlive,
                 credentials,
-                clusterId);
+                clusterId,
+                waitForBroker,
+                exitTimeout);
     }
 
     public ClientSettings withConnectTimeout(Duration value) {
         return new ClientSettings(
-                bootstrap, clientId, value, requestTimeout, keepAlive, credentials, clusterId);
+                bootstrap,
+                clientId,
+                value,
+                requestTimeout,
+                keepAlive,
+                credentials,
+                clusterId,
+                waitForBroker,
+                exitTimeout);
     }
 
     public ClientSettings withRequestTimeout(Duration value) {
         return new ClientSettings(
-                bootstrap, clientId, connectTimeout, value, keepAlive, credentials, clusterId);
+                bootstrap,
+                clientId,
+                connectTimeout,
+                value,
+                keepAlive,
+                credentials,
+                clusterId,
+                waitForBroker,
+                exitTimeout);
     }
 
     public ClientSettings withKeepAlive(Duration value) {
         return new ClientSettings(
-                bootstrap, clientId, connectTimeout, requestTimeout, value, credentials, clusterId);
+                bootstrap,
+                clientId,
+                connectTimeout,
+                requestTimeout,
+                value,
+                credentials,
+                clusterId,
+                waitForBroker,
+                exitTimeout);
     }
 
     public ClientSettings withCredentials(Credentials value) {
         return new ClientSettings(
-                bootstrap, clientId, connectTimeout, requestTimeout, keepAlive, value, clusterId);
+                bootstrap,
+                clientId,
+                connectTimeout,
+                requestTimeout,
+                keepAlive,
+                value,
+                clusterId,
+                waitForBroker,
+                exitTimeout);
     }
 
     public ClientSettings withClusterId(String value) {
@@ -142,6 +209,34 @@ public record ClientSettings(
                 requestTimeout,
                 keepAlive,
                 credentials,
-                Optional.of(value));
+                Optional.of(value),
+                waitForBroker,
+                exitTimeout);
+    }
+
+    public ClientSettings withWaitForBroker(boolean value) {
+        return new ClientSettings(
+                bootstrap,
+                clientId,
+                connectTimeout,
+                requestTimeout,
+                keepAlive,
+                credentials,
+                clusterId,
+                value,
+                exitTimeout);
+    }
+
+    public ClientSettings withExitTimeout(Duration value) {
+        return new ClientSettings(
+                bootstrap,
+                clientId,
+                connectTimeout,
+                requestTimeout,
+                keepAlive,
+                credentials,
+                clusterId,
+                waitForBroker,
+                value);
     }
 }

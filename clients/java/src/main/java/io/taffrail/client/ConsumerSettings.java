@@ -48,6 +48,7 @@ public record ConsumerSettings(
     }
 
     public ConsumerSettings {
+        Objects.requireNonNull(outOfRange, "outOfRange");
         Positive.check(
                 "maxBufferedBytes", maxBufferedBytes, LEAST_BUFFERED_BYTES, Integer.MAX_VALUE);
         Positive.check("maxPollRecords", maxPollRecords, 1, Integer.MAX_VALUE);

@@ -3,10 +3,12 @@ package io.taffrail.client;
 
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 
 /**
- * Files with which a client connects to a secured cluster. It uses TLS if any is set, and reads
- * them again when they change. Immutable.
+ * Files, texts or a function with which a client connects to a secured cluster. It uses TLS if any
+ * is set, and reads files again when they change. Immutable.
  *
  * @param tlsCa PEM file with the CAs of the brokers; empty means those that Java trusts
  * @param tlsCert PEM file with the client's certificate
@@ -15,19 +17,28 @@ import java.util.Optional;
  *     expired, operations wait for its renewal until their own time limit. A poll throws after
  *     {@link ClientSettings#requestTimeout}, and works again after the renewal.
  * @param token bearer token that is never renewed, in place of a file
+ * @param tokenSource function in place of a token file; see {@link #withTokenSource}
+ * @param tlsCaPem text in place of the file {@code tlsCa}
+ * @param tlsCertPem text in place of the file {@code tlsCert}
+ * @param tlsKeyPem text in place of the file {@code tlsKey}
  */
 public record Credentials(
         Optional<Path> tlsCa,
         Optional<Path> tlsCert,
         Optional<Path> tlsKey,
         Optional<Path> tokenFile,
-        Optional<String> token) {
+        Optional<String> token,
+        Optional<Callable<String>> tokenSource,
+        Optional<String> tlsCaPem,
+        Optional<String> tlsCertPem,
+        Optional<String> tlsKeyPem) {
     /** No TLS and no identity. */
     public static final Credentials NONE =
             new Credentials(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
     public Credentials {
-        if (tlsCert.isPresent() != tlsKey.isPresent()) {
+        if (tlsCert.isPresent() != tlsKey.isPresent()
+                || tlsCertPem.isPresent() != tlsKeyPem.isPresent()) {
             throw new IllegalArgumentException(
                     "tls-cert and tls-key belong together: set both or none");
         }
@@ -35,6 +46,33 @@ public record Credentials(
             throw new IllegalArgumentException(
                     "expected one token without spaces, and no token file beside it");
         }
+        if (tokenSource.isPresent() && (token.isPresent() || tokenFile.isPresent())) {
+            throw new IllegalArgumentException(
+                    "expected no token or token file beside tokenSource");
+        }
+        if ((tlsCa.isPresent() && tlsCaPem.isPresent())
+                || (tlsCert.isPresent() && tlsCertPem.isPresent())) {
+            throw new IllegalArgumentException("expected a PEM file or its text, but found both");
+        }
+    }
+
+    /** Creates credentials that consist of files and perhaps a token. */
+    public Credentials(
+            Optional<Path> tlsCa,
+            Optional<Path> tlsCert,
+            Optional<Path> tlsKey,
+            Optional<Path> tokenFile,
+            Optional<String> token) {
+        this(
+                tlsCa,
+                tlsCert,
+                tlsKey,
+                tokenFile,
+                token,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Creates credentials that consist of files. */
@@ -47,19 +85,65 @@ public record Credentials(
     }
 
     public Credentials withCa(Path file) {
-        return new Credentials(Optional.of(file), tlsCert, tlsKey, tokenFile, token);
+        return trusting(Optional.of(file), Optional.empty());
+    }
+
+    public Credentials withCaPem(String text) {
+        return trusting(Optional.empty(), Optional.of(text));
+    }
+
+    private Credentials trusting(Optional<Path> file, Optional<String> text) {
+        return new Credentials(
+                file, tlsCert, tlsKey, tokenFile, token, tokenSource, text, tlsCertPem, tlsKeyPem);
     }
 
     public Credentials withCertificate(Path certificate, Path key) {
-        return new Credentials(tlsCa, Optional.of(certificate), Optional.of(key), tokenFile, token);
+        return new Credentials(
+                tlsCa,
+                Optional.of(certificate),
+                Optional.of(key),
+                tokenFile,
+                token,
+                tokenSource,
+                tlsCaPem,
+                Optional.empty(),
+                Optional.empty());
+    }
+
+    public Credentials withCertificatePem(String certificate, String key) {
+        return new Credentials(
+                tlsCa,
+                Optional.empty(),
+                Optional.empty(),
+                tokenFile,
+                token,
+                tokenSource,
+                tlsCaPem,
+                Optional.of(certificate),
+                Optional.of(key));
     }
 
     public Credentials withTokenFile(Path file) {
-        return new Credentials(tlsCa, tlsCert, tlsKey, Optional.of(file));
+        return bearing(Optional.of(file), Optional.empty(), Optional.empty());
     }
 
     public Credentials withToken(String bearer) {
-        return new Credentials(tlsCa, tlsCert, tlsKey, Optional.empty(), Optional.of(bearer));
+        return bearing(Optional.empty(), Optional.of(bearer), Optional.empty());
+    }
+
+    /**
+     * Returns a copy that gets its bearer tokens from a function. The client calls it on a thread
+     * of its own, for each new connection and after a token has expired. If it throws or needs more
+     * than 10 s, the client logs that and retries as after a failed connection.
+     */
+    public Credentials withTokenSource(Callable<String> source) {
+        return bearing(Optional.empty(), Optional.empty(), Optional.of(source));
+    }
+
+    private Credentials bearing(
+            Optional<Path> file, Optional<String> fixed, Optional<Callable<String>> source) {
+        return new Credentials(
+                tlsCa, tlsCert, tlsKey, file, fixed, source, tlsCaPem, tlsCertPem, tlsKeyPem);
     }
 
     /**
@@ -67,17 +151,14 @@ public record Credentials(
      * Two identities are never mixed.
      */
     public Credentials or(Credentials others) {
-        Credentials identity =
-                tlsCert.isPresent() || tokenFile.isPresent() || token.isPresent() ? this : others;
-        return new Credentials(
-                tlsCa.or(others::tlsCa),
-                identity.tlsCert,
-                identity.tlsKey,
-                identity.tokenFile,
-                identity.token);
+        boolean hasIdentity =
+                Stream.of(tlsCert, tlsCertPem, tokenFile, token, tokenSource)
+                        .anyMatch(Optional::isPresent);
+        Credentials trust = tlsCa.isPresent() || tlsCaPem.isPresent() ? this : others;
+        return (hasIdentity ? this : others).trusting(trust.tlsCa, trust.tlsCaPem);
     }
 
-    /** Returns the files, but not the token. */
+    /** Returns the files, but no token or PEM text. */
     @Override
     public String toString() {
         return "Credentials[tlsCa=%s, tlsCert=%s, tlsKey=%s, tokenFile=%s]"

@@ -56,6 +56,7 @@ public record GroupConsumerSettings(
 
     public GroupConsumerSettings {
         Objects.requireNonNull(reading, "reading");
+        Objects.requireNonNull(start, "start");
         Objects.requireNonNull(assignor, "assignor");
         Objects.requireNonNull(listener, "listener");
         memberId.ifPresent(GroupConsumerSettings::requireMemberId);

@@ -1,138 +1,151 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.process.FailurePolicy;
+import io.taffrail.client.process.Processing;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Member of a consumer group that passes each record to a handler. A record that always fails does
- * not stop its partition: see {@link RetrySettings}.
+ * Member of a consumer group that passes records to a handler, and repeats those that fail.
  *
  * <pre>{@code
- * RetrySettings retry = RetrySettings.defaults().withDeadLetterTopic("orders.dead");
- * client.newProcessor("billing", List.of("orders"), retry).run(order -> process(order));
+ * client.newProcessor("billing", List.of("orders")).process(8, order -> bill(order));
  * }</pre>
  *
- * <p>A record is committed after its handler has returned, or after its dead letter is stored. One
- * thread calls {@link #run}, once. Any thread may call {@link #stop}.
+ * <p>A record is committed once it and all before it in its partition are finished. Partitions take
+ * turns. One thread calls {@link #process}, {@link #processBatches} or {@link #run}, once. It also
+ * runs the {@link AssignmentListener}, never beside a handler of the same partitions. Any thread
+ * may call {@link #stop} and {@link #stats}.
  */
 public final class Processor {
     private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
-    private static final Duration POLL = Duration.ofMinutes(1);
+    private static final int MAX_CONCURRENCY = 10_000;
 
-    /** Code of the application that processes one record. */
+    /**
+     * Code of the application that processes one record. The record is finished when it returns, so
+     * it must wait for futures that it starts.
+     */
     @FunctionalInterface
     public interface Handler {
         void handle(ConsumerRecord record) throws Exception;
     }
 
-    private final String groupId;
-    private final GroupConsumer consumer;
-    private final Producer producer;
+    /** Code of the application that processes a list of records, which is never empty. */
+    @FunctionalInterface
+    public interface BatchHandler {
+        void handle(List<ConsumerRecord> records) throws Exception;
+    }
+
+    /** Source of positions that the application stores by itself. */
+    @FunctionalInterface
+    public interface StoredOffsets {
+        /**
+         * Returns the offsets of the next records. Partitions without one start at the group's
+         * position. Throw {@link RetryLaterException} to be asked again.
+         */
+        Map<PartitionRef, Long> find(Set<PartitionRef> assigned) throws Exception;
+    }
+
+    private final Processing processing;
     private final RetrySettings retry;
-    private final CountDownLatch stopped = new CountDownLatch(1);
+    private final boolean autoCommit;
 
-    /** Last finished record of each partition since the last poll. */
-    private final Map<PartitionRef, ConsumerRecord> done = new HashMap<>();
-
-    Processor(String groupId, GroupConsumer consumer, Producer producer, RetrySettings retry) {
-        this.groupId = groupId;
-        this.consumer = consumer;
-        this.producer = producer;
+    Processor(Processing processing, RetrySettings retry, boolean autoCommit) {
+        this.processing = processing;
         this.retry = retry;
+        this.autoCommit = autoCommit;
     }
 
     /**
-     * Processes records until {@link #stop}. Then commits those that are done, and leaves the
-     * group.
+     * Lets each assigned partition start at an offset of the application, below or above the
+     * group's. One beyond the end of the log ends the processor with OFFSET_OUT_OF_RANGE.
      *
-     * @throws TaffrailException as {@link GroupConsumer#poll} does, if the dead-letter topic does
-     *     not exist, or if a dead letter cannot be stored. The next owner of the partition begins
-     *     with the failed record.
-     * @throws InterruptedException if the handler throws it, or the thread is interrupted between
-     *     two attempts
+     * @throws IllegalStateException if the processor has started
+     */
+    public void startAt(StoredOffsets offsets) {
+        processing.startAt(Objects.requireNonNull(offsets, "offsets"));
+    }
+
+    /** Processes one record at a time on the calling thread; see {@link #process(int, Handler)}. */
+    public void process(Handler handler) throws InterruptedException {
+        process(1, handler);
+    }
+
+    /**
+     * Processes records until {@link #stop}. Then commits those that are finished, and leaves the
+     * group. By default, it repeats a record that fails until it succeeds.
+     *
+     * @param concurrency maximum number of handlers that run at a time. With 1, each partition
+     *     keeps its order. With more, records with the same key and partition do.
+     * @throws IllegalArgumentException if the settings contradict each other, or automatic commits
+     *     are off
+     * @throws TaffrailException as {@link GroupConsumer#poll} does, or if the dead-letter topic
+     *     does not exist or refuses a record
+     * @throws RuntimeException the exception of a listener, or that of the handler with {@link
+     *     OnFailure#STOP}. A checked one is the cause of a {@link
+     *     java.util.concurrent.CompletionException}.
+     * @throws InterruptedException if the handler throws it, or the thread is interrupted while it
+     *     waits for handlers or another attempt
+     */
+    public void process(int concurrency, Handler handler) throws InterruptedException {
+        Positive.check("concurrency", concurrency, 1, MAX_CONCURRENCY);
+        processing.records(
+                concurrency, Objects.requireNonNull(handler, "handler"), retryingPolicy());
+    }
+
+    /**
+     * Processes lists of records from all partitions on the calling thread, and otherwise works as
+     * {@link #process(int, Handler)} does. A list that fails is repeated, without the partitions
+     * that have moved meanwhile. Before a record is skipped or becomes a dead letter, it is tried
+     * alone.
+     *
+     * @param maxRecords size at which a list is complete. It also is at 32 MiB.
+     * @param maxWait time that a list waits for more records
+     */
+    public void processBatches(int maxRecords, Duration maxWait, BatchHandler handler)
+            throws InterruptedException {
+        Positive.check("maxRecords", maxRecords, 1, Integer.MAX_VALUE);
+        Positive.checkNotNegative("maxWait", maxWait);
+        processing.batches(
+                maxRecords, maxWait, Objects.requireNonNull(handler, "handler"), retryingPolicy());
+    }
+
+    private FailurePolicy retryingPolicy() {
+        if (!autoCommit) {
+            throw new IllegalArgumentException(
+                    "a processor commits by itself: remove withAutoCommit(false)");
+        }
+        return FailurePolicy.ofProcess(retry);
+    }
+
+    /**
+     * Processes records as {@link #process(Handler)} does, but <b>by default skips a record</b>
+     * after its last attempt. It also ends if an outage keeps a dead letter from being stored.
      */
     public void run(Handler handler) throws InterruptedException {
-        try (consumer;
-                producer) {
-            retry.deadLetterTopic().ifPresent(producer::partitionCount);
-            try {
-                while (!isStopped()) {
-                    done.clear(); // the poll commits them
-                    process(consumer.poll(POLL), handler);
-                }
-            } finally {
-                commitDone();
-            }
+        Objects.requireNonNull(handler, "handler");
+        if (retry.onFailure().isEmpty() && retry.deadLetterTopic().isEmpty()) {
+            LOG.warn(
+                    "records that fail {} times will be skipped; call process, or choose RETRY, STOP,"
+                            + " DEAD_LETTER or SKIP with RetrySettings.withOnFailure",
+                    retry.attempts());
         }
+        processing.records(1, handler, FailurePolicy.ofRun(retry));
     }
 
-    /** Ends {@link #run} after the current attempt. */
+    /** Ends the processing after the attempts that are in progress. Does not wait for them. */
     public void stop() {
-        stopped.countDown();
-        consumer.wakeup();
+        processing.stop();
     }
 
-    private boolean isStopped() {
-        return stopped.getCount() == 0;
-    }
-
-    /** Returns when all records are done, or the processor is stopped. */
-    private void process(List<ConsumerRecord> records, Handler handler)
-            throws InterruptedException {
-        for (ConsumerRecord record : records) {
-            if (isStopped() || !handle(record, handler)) {
-                return;
-            }
-            done.put(record.partitionRef(), record);
-        }
-    }
-
-    /** Returns whether the record is done. */
-    private boolean handle(ConsumerRecord record, Handler handler) throws InterruptedException {
-        for (int attempt = 1; ; attempt++) {
-            try {
-                handler.handle(record);
-                return true;
-            } catch (InterruptedException e) {
-                throw e;
-            } catch (Exception e) {
-                if (attempt == retry.attempts()) {
-                    giveUp(record, e);
-                    return true;
-                }
-            }
-            if (stopped.await(retry.backoffAfter(attempt).toNanos(), TimeUnit.NANOSECONDS)) {
-                return false;
-            }
-        }
-    }
-
-    private void giveUp(ConsumerRecord record, Exception error) {
-        retry.deadLetterTopic()
-                .map(topic -> DeadLetter.of(topic, record, groupId, retry.attempts(), error))
-                .ifPresent(letter -> Waits.await(producer.send(letter)));
-        LOG.error(
-                "{} failed {} times, and is {}",
-                record,
-                retry.attempts(),
-                retry.deadLetterTopic().map(topic -> "now in " + topic).orElse("skipped"),
-                error);
-    }
-
-    /** Only logs a failure, because it would hide the one that ends {@link #run}. */
-    private void commitDone() {
-        try {
-            done.values().stream().map(consumer::commitAsync).toList().forEach(Waits::await);
-        } catch (TaffrailException | IllegalStateException e) {
-            LOG.warn("group {}: the last commit failed, so records may be repeated", groupId, e);
-        }
+    /** Returns the member's health, lag and counters, as {@link GroupConsumer#stats} does. */
+    public ConsumerStats stats() {
+        return processing.stats();
     }
 }

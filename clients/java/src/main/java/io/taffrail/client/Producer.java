@@ -2,7 +2,9 @@
 package io.taffrail.client;
 
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -17,7 +19,8 @@ import java.util.concurrent.CompletableFuture;
 public interface Producer extends AutoCloseable {
     /**
      * Queues a record to be sent. Waits for the topic's metadata and for free space in the buffer,
-     * for each of them at most {@link ProducerSettings#maxBlock}.
+     * for each of them at most {@link ProducerSettings#maxBlock}. During an outage, it buffers the
+     * record without the metadata; see {@link ClientSettings#waitForBroker}.
      *
      * @return the position of the record, once it is acknowledged. Fails with a {@link
      *     TaffrailException}; {@link TaffrailException#maybeStored} says whether the record may be
@@ -30,6 +33,21 @@ public interface Producer extends AutoCloseable {
     CompletableFuture<RecordMetadata> send(ProducerRecord record);
 
     /**
+     * Queues records as {@link #send} does, but as one batch, so that all are stored or none. Fails
+     * with BATCH_TOO_LARGE if they exceed the topic's {@code max.message.bytes} together.
+     *
+     * @param expectedOffset offset at which the partition must end, or empty for any. Otherwise the
+     *     future fails with OFFSET_MISMATCH, whose metadata has {@code log_end_offset}.
+     * @return the position of the first record
+     * @throws IllegalArgumentException if there is no record, or one names another topic or
+     *     partition
+     */
+    default CompletableFuture<RecordMetadata> append(
+            PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset) {
+        throw new UnsupportedOperationException(getClass().getName() + " cannot append");
+    }
+
+    /**
      * Sends all queued records without lingering, and waits until each one is acknowledged or has
      * failed. Does not throw if records failed: check the futures that {@link #send} returned. An
      * interrupt does not end the wait. Returns at once if the producer is closed.
@@ -37,6 +55,22 @@ public interface Producer extends AutoCloseable {
      * @throws IllegalStateException in the callback of a record
      */
     void flush();
+
+    /**
+     * Flushes as {@link #flush()} does, within a time limit. A new interrupt ends the wait as the
+     * limit does.
+     *
+     * @throws TaffrailException with the code DEADLINE_EXCEEDED if records still wait. The producer
+     *     keeps them, and continues to send them.
+     */
+    default void flush(Duration timeout) {
+        throw new UnsupportedOperationException(getClass().getName() + " has no time limit");
+    }
+
+    /** Returns the producer's health and counters. Does not wait for a broker. */
+    default ProducerStats stats() {
+        throw new UnsupportedOperationException(getClass().getName() + " has no statistics");
+    }
 
     /**
      * Returns why the last attempt to send records failed, or empty if a record was acknowledged
@@ -64,7 +98,7 @@ public interface Producer extends AutoCloseable {
      * @param timeout maximum time to wait. Records that are not acknowledged by then fail, although
      *     they may be stored.
      * @throws TaffrailException if a record failed that was still waiting. The producer is closed
-     *     nevertheless. Only their futures report records that failed before this call.
+     *     nevertheless. Only their futures and the log report records that failed before this call.
      * @throws IllegalStateException in the callback of a record, unless the timeout is zero. The
      *     producer stays open.
      */

@@ -4,6 +4,7 @@ package io.taffrail.client;
 import io.taffrail.model.Acks;
 import io.taffrail.model.batch.Compression;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
@@ -47,6 +48,8 @@ public record ProducerSettings(
     private static final int MOST_IN_FLIGHT = 32;
 
     public ProducerSettings {
+        Objects.requireNonNull(acks, "acks");
+        Objects.requireNonNull(compression, "compression");
         Positive.check("batchBytes", batchBytes, 1, MOST_BATCH_BYTES);
         Positive.checkNotNegative("linger", linger);
         Positive.check("maxBufferedBytes", maxBufferedBytes, 1, Integer.MAX_VALUE);

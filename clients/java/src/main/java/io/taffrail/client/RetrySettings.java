@@ -3,23 +3,34 @@ package io.taffrail.client;
 
 import io.taffrail.model.TopicPartition;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
  * Treatment of a record whose handler fails in a {@link Processor}. Immutable.
  *
- * @param attempts number of attempts in all
+ * @param attempts number of attempts in all. Leave it alone with {@link OnFailure#RETRY}
  * @param backoff time before the second attempt. It doubles for each further one, up to 30 s
- * @param deadLetterTopic topic that stores the record after its last attempt. Without one, the
- *     record is logged and skipped
+ * @param deadLetterTopic topic that stores the record after its last attempt
+ * @param onFailure reaction to a record that keeps failing. Default: DEAD_LETTER if there is such a
+ *     topic. Otherwise RETRY, but SKIP in {@link Processor#run}
  */
-public record RetrySettings(int attempts, Duration backoff, Optional<String> deadLetterTopic) {
-    private static final Duration LONGEST_DOUBLED = Duration.ofSeconds(30);
+public record RetrySettings(
+        int attempts,
+        Duration backoff,
+        Optional<String> deadLetterTopic,
+        Optional<OnFailure> onFailure) {
 
     public RetrySettings {
         Positive.check("attempts", attempts, 1, Integer.MAX_VALUE);
         Positive.checkNotNegative("backoff", backoff);
         deadLetterTopic.ifPresent(TopicPartition::requireTopicName);
+        Objects.requireNonNull(onFailure, "onFailure");
+    }
+
+    /** Creates settings without a choice of {@link OnFailure}. */
+    public RetrySettings(int attempts, Duration backoff, Optional<String> deadLetterTopic) {
+        this(attempts, backoff, deadLetterTopic, Optional.empty());
     }
 
     /** Returns three attempts, a back-off of 1 s, and no dead-letter topic. */
@@ -28,23 +39,18 @@ public record RetrySettings(int attempts, Duration backoff, Optional<String> dea
     }
 
     public RetrySettings withAttempts(int value) {
-        return new RetrySettings(value, backoff, deadLetterTopic);
+        return new RetrySettings(value, backoff, deadLetterTopic, onFailure);
     }
 
     public RetrySettings withBackoff(Duration value) {
-        return new RetrySettings(attempts, value, deadLetterTopic);
+        return new RetrySettings(attempts, value, deadLetterTopic, onFailure);
     }
 
     public RetrySettings withDeadLetterTopic(String value) {
-        return new RetrySettings(attempts, backoff, Optional.of(value));
+        return new RetrySettings(attempts, backoff, Optional.of(value), onFailure);
     }
 
-    /** Returns the time to wait after so many failed attempts. */
-    Duration backoffAfter(int failures) {
-        if (backoff.compareTo(LONGEST_DOUBLED) >= 0) {
-            return backoff;
-        }
-        Duration doubled = backoff.multipliedBy(1L << Math.min(failures - 1, 30));
-        return doubled.compareTo(LONGEST_DOUBLED) < 0 ? doubled : LONGEST_DOUBLED;
+    public RetrySettings withOnFailure(OnFailure value) {
+        return new RetrySettings(attempts, backoff, deadLetterTopic, Optional.of(value));
     }
 }

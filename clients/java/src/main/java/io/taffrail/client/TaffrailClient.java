@@ -6,8 +6,11 @@ import io.taffrail.client.connection.Libraries;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.fetch.StreamingConsumer;
+import io.taffrail.client.group.ProcessorInput;
 import io.taffrail.client.group.StreamingGroupConsumer;
 import io.taffrail.client.group.TransactionInput;
+import io.taffrail.client.process.Processing;
+import io.taffrail.client.produce.ExitFlush;
 import io.taffrail.client.produce.StreamingProducer;
 import io.taffrail.client.produce.TracedProducer;
 import io.taffrail.client.produce.TracedTransactionalProducer;
@@ -15,6 +18,7 @@ import io.taffrail.client.transaction.ReopeningProducer;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.CodecUnavailableException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -23,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * Client of one cluster. Its producers, consumers and admin calls share connections and metadata,
@@ -36,11 +41,14 @@ public final class TaffrailClient implements AutoCloseable {
     private final Set<TransactionalProducer> transactional = ConcurrentHashMap.newKeySet();
     private final Set<Consumer> consumers = ConcurrentHashMap.newKeySet();
     private final Set<GroupConsumer> groupConsumers = ConcurrentHashMap.newKeySet();
+    private final Set<Processing> processors = ConcurrentHashMap.newKeySet();
+    private final ExitFlush exitFlush;
     private volatile boolean closed;
 
     private TaffrailClient(ClientSettings settings) {
         this.connection = new Connection(settings, Clock.SYSTEM);
         this.admin = new RemoteAdmin(connection);
+        this.exitFlush = new ExitFlush(producers, settings.exitTimeout());
     }
 
     /**
@@ -83,6 +91,7 @@ public final class TaffrailClient implements AutoCloseable {
                 new StreamingProducer(settings, connection, Clock.SYSTEM, closing);
         closing.then = () -> producers.remove(producer);
         producers.add(producer);
+        exitFlush.register();
         return TracedProducer.traced(producer);
     }
 
@@ -174,12 +183,7 @@ public final class TaffrailClient implements AutoCloseable {
      */
     public GroupConsumer newGroupConsumer(
             String groupId, Collection<String> topics, GroupConsumerSettings settings) {
-        requireOpen();
-        if (groupId.isEmpty() || topics.isEmpty()) {
-            throw new IllegalArgumentException(
-                    groupId.isEmpty() ? "groupId is empty" : "topics has no name of a topic");
-        }
-        topics.forEach(TopicPartition::requireTopicName);
+        requireMember(groupId, topics);
         Closing closing = new Closing();
         GroupConsumer consumer =
                 new StreamingGroupConsumer(groupId, topics, settings, connection, admin, closing);
@@ -188,13 +192,27 @@ public final class TaffrailClient implements AutoCloseable {
         return consumer;
     }
 
+    private void requireMember(String groupId, Collection<String> topics) {
+        requireOpen();
+        if (groupId.isEmpty() || topics.isEmpty()) {
+            throw new IllegalArgumentException(
+                    groupId.isEmpty() ? "groupId is empty" : "topics has no name of a topic");
+        }
+        topics.forEach(TopicPartition::requireTopicName);
+    }
+
+    /** Creates a member of a group that calls a handler, with default settings. */
+    public Processor newProcessor(String groupId, Collection<String> topics) {
+        return newProcessor(groupId, topics, RetrySettings.defaults());
+    }
+
     /** Creates a member of a group that calls a handler, with default settings otherwise. */
     public Processor newProcessor(String groupId, Collection<String> topics, RetrySettings retry) {
         return newProcessor(groupId, topics, retry, GroupConsumerSettings.defaults());
     }
 
     /**
-     * Creates a member of a group that calls a handler. It joins in {@link Processor#run}.
+     * Creates a member of a group that calls a handler. It joins when it starts to process.
      *
      * @param settings settings of the member. It commits automatically in any case.
      */
@@ -208,8 +226,14 @@ public final class TaffrailClient implements AutoCloseable {
                     "the dead letters in %s would be consumed again"
                             .formatted(retry.deadLetterTopic().get()));
         }
-        GroupConsumer consumer = newGroupConsumer(groupId, topics, settings.withAutoCommit(true));
-        return new Processor(groupId, consumer, newProducer(), retry);
+        requireMember(groupId, topics);
+        Closing closing = new Closing();
+        ProcessorInput input =
+                new ProcessorInput(groupId, topics, settings, connection, admin, closing);
+        Processing processing = new Processing(input, connection, settings.listener());
+        closing.then = () -> processors.remove(processing);
+        processors.add(processing);
+        return new Processor(processing, retry, settings.autoCommit());
     }
 
     public Admin admin() {
@@ -233,8 +257,12 @@ public final class TaffrailClient implements AutoCloseable {
     }
 
     /**
-     * Closes the producers, which first wait for their unacknowledged records, and then the
-     * consumers and the connections.
+     * Stops the processors, and waits for their handlers for at most {@link
+     * ClientSettings#requestTimeout}. Then closes the producers, which first wait for their
+     * unacknowledged records, and then the consumers and the connections.
+     *
+     * <p>In a processor's handler or listener it returns at once. The client then closes when that
+     * processor ends, and only logs records that fail.
      *
      * @throws TaffrailException if records failed; see {@link Producer#close(java.time.Duration)}.
      *     Everything is closed nevertheless.
@@ -242,10 +270,40 @@ public final class TaffrailClient implements AutoCloseable {
      */
     @Override
     public void close() {
+        close(Waits.countdown(connection.settings().requestTimeout()), StreamingProducer::close);
+    }
+
+    /**
+     * Closes the client as {@link #close()} does, with one time limit for handlers and records.
+     * During an outage, leaving a group or ending a transaction can take longer.
+     */
+    public void close(Duration timeout) {
+        Supplier<Duration> left = Waits.countdown(timeout);
+        close(left, producer -> producer.close(left.get()));
+    }
+
+    private void close(
+            Supplier<Duration> forHandlers,
+            java.util.function.Consumer<StreamingProducer> closeProducer) {
         producers.forEach(StreamingProducer::requireMayWaitForClose);
+        processors.forEach(Processing::stop);
+        Optional<Processing> calling = processors.stream().filter(Processing::isCurrent).findAny();
+        if (calling.isPresent()) {
+            calling.get().afterEnd(() -> close(forHandlers, closeProducer));
+            return;
+        }
+        try {
+            processors.forEach(each -> each.close(forHandlers.get()));
+        } finally {
+            closeRest(closeProducer);
+        }
+    }
+
+    private void closeRest(java.util.function.Consumer<StreamingProducer> closeProducer) {
         closed = true;
         List<Runnable> steps = new ArrayList<>();
-        producers.forEach(each -> steps.add(each::close));
+        producers.forEach(each -> steps.add(() -> closeProducer.accept(each)));
+        steps.add(exitFlush::unregister);
         transactional.forEach(each -> steps.add(each::close));
         groupConsumers.forEach(each -> steps.add(each::close));
         consumers.forEach(each -> steps.add(each::close));

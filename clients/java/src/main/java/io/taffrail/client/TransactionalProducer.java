@@ -44,7 +44,7 @@ public interface TransactionalProducer extends AutoCloseable {
 
     /**
      * Adds a record to the transaction. Blocks while the producer's buffer is full. If the record
-     * cannot be stored, the commit fails. Do not change its arrays before the commit.
+     * cannot be stored, the commit fails. Its arrays can be reused when the call has returned.
      *
      * @throws TaffrailException if no writer can be opened: with TRANSACTION_ABORTED if another
      *     attempt may succeed, or with PRODUCER_FENCED because another instance has taken {@link

@@ -35,7 +35,8 @@
  * }</pre>
  *
  * <p>Methods that fail throw a {@link io.taffrail.client.TaffrailException}; futures that fail
- * complete with one. The API has no gRPC or protobuf types. It consists of this package and {@link
- * io.taffrail.client.admin}. The other subpackages are internal and may change at any time.
+ * complete with one. The API has no gRPC or protobuf types. It consists of this package, {@link
+ * io.taffrail.client.admin} and {@link io.taffrail.client.testing}. The other subpackages are
+ * internal and may change at any time.
  */
 package io.taffrail.client;

@@ -46,6 +46,7 @@ final class RecordPages {
                         .client()
                         .newProducer(
                                 ProducerSettings.defaults().withDeliveryTimeout(SEND_TIMEOUT))) {
+            producer.partitionCount(record.topic()); // fails in an outage, where send would buffer
             visit.render("part/sent", "stored", TaffrailClient.await(producer.send(record)));
         } catch (TaffrailException e) {
             throw e.maybeStored()

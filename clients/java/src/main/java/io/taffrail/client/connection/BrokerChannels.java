@@ -55,6 +55,8 @@ public final class BrokerChannels implements AutoCloseable {
     private final ClusterPin pin;
     private final Optional<CredentialFiles> credentials;
     private final Optional<TokenExpiry> expiry;
+    private final Optional<TokenSource> tokens;
+    private final OutageLog outageLog;
     private final Map<Key, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<HostPort, Outage> outages = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> heardNanos = new ConcurrentHashMap<>();
@@ -69,10 +71,15 @@ public final class BrokerChannels implements AutoCloseable {
         this.late = new LateConnections(clock);
         this.credentials = CredentialFiles.load(settings.credentials());
         this.pin = new ClusterPin(settings.clusterId());
-        this.expiry =
+        this.outageLog = new OutageLog("the brokers", clock::nanoTime);
+        this.tokens =
                 settings.credentials()
-                        .tokenFile()
-                        .map(file -> new TokenExpiry(settings.requestTimeout(), clock));
+                        .tokenSource()
+                        .map(function -> new TokenSource(function, TokenSource.PATIENCE, timer));
+        this.expiry =
+                tokens.isPresent() || settings.credentials().tokenFile().isPresent()
+                        ? Optional.of(new TokenExpiry(settings.requestTimeout(), clock))
+                        : Optional.empty();
     }
 
     /**
@@ -126,6 +133,8 @@ public final class BrokerChannels implements AutoCloseable {
     private ManagedChannel open(HostPort address) {
         return SocketOptions.channel(address, credentials.map(CredentialFiles::tls))
                 .intercept(credentials.stream().toArray(ClientInterceptor[]::new))
+                .intercept(
+                        tokens.map(ConnectionToken::new).stream().toArray(ClientInterceptor[]::new))
                 .intercept(expiry.stream().toArray(ClientInterceptor[]::new))
                 .intercept(new ClusterGuard(pin)) // runs first, so its queries have credentials
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
@@ -136,6 +145,16 @@ public final class BrokerChannels implements AutoCloseable {
                 .keepAliveTime(Waits.nanos(settings.keepAlive()), TimeUnit.NANOSECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .build();
+    }
+
+    /** Returns the outage in which no broker answers. */
+    public OutageLog outageLog() {
+        return outageLog;
+    }
+
+    /** Returns whether a broker has ever answered this client. */
+    public boolean wasAnswered() {
+        return !heardNanos.isEmpty();
     }
 
     public FetchLanes lanes() {
@@ -158,6 +177,7 @@ public final class BrokerChannels implements AutoCloseable {
     /** Marks an address as working. Called when a broker answered. */
     public void answered(HostPort address) {
         heardNanos.put(address, clock.nanoTime());
+        outageLog.reached();
         outages.remove(address);
     }
 
@@ -195,6 +215,7 @@ public final class BrokerChannels implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+        tokens.ifPresent(TokenSource::close);
         channels.values().forEach(ManagedChannel::shutdownNow);
         try {
             for (ManagedChannel channel : channels.values()) {

@@ -61,6 +61,7 @@ public final class ClusterMetadata {
     private final Set<String> denied = new HashSet<>();
     private final Backoff backoff = new Backoff();
     private Watch watch;
+    private boolean inTouch;
 
     ClusterMetadata(
             BrokerChannels channels,
@@ -106,6 +107,36 @@ public final class ClusterMetadata {
                         watchAt(doors.choose());
                     }
                 });
+    }
+
+    /**
+     * Probes the brokers from now on even if no topic is watched, so that a producer that has not
+     * sent yet knows its health.
+     */
+    public void keepInTouch() {
+        timer.execute(
+                () -> {
+                    if (!inTouch) {
+                        inTouch = true;
+                        probeAny();
+                    }
+                });
+    }
+
+    private void probeAny() {
+        if (watched.isEmpty()) {
+            HostPort address = doors.choose();
+            Probe.ask(channels, address, () -> onSilence(address));
+            schedule(this::probeAny, Probe.SILENCE);
+        }
+    }
+
+    private void onSilence(HostPort address) {
+        channels.failed(address);
+        channels.outageLog()
+                .failed(
+                        reachability.unreachable(
+                                Failure.local("the broker does not answer", address)));
     }
 
     /** Returns whether a broker has reported that a watched topic does not exist. */

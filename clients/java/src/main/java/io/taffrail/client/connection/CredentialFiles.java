@@ -10,6 +10,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.CurrentSslContext;
+import io.taffrail.api.transport.Pem;
 import io.taffrail.api.transport.Reloading;
 import io.taffrail.api.transport.SecretFile;
 import io.taffrail.api.transport.TlsContexts;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  */
 final class CredentialFiles implements ClientInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(CredentialFiles.class);
-    private static final Metadata.Key<String> AUTHORIZATION =
+    static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
     private final Reloading<SslContext> tls;
@@ -81,17 +82,29 @@ final class CredentialFiles implements ClientInterceptor {
     }
 
     private static SslContext context(Credentials files) throws IOException {
+        Optional<Pem> authorities = pem(files.tlsCa(), files.tlsCaPem(), "tlsCaPem");
+        Optional<Pem> certificate = pem(files.tlsCert(), files.tlsCertPem(), "tlsCertPem");
+        Optional<Pem> key = pem(files.tlsKey(), files.tlsKeyPem(), "tlsKeyPem");
         Optional<TlsIdentity> own =
-                files.tlsCert().isEmpty()
+                certificate.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(
-                                TlsIdentity.read(
-                                        files.tlsCert().get(), files.tlsKey().orElseThrow()));
+                        : Optional.of(TlsIdentity.of(certificate.get(), key.orElseThrow()));
         if (own.isPresent()) {
             own.get().requireClientUsage();
             own.get().keyWarning().ifPresent(LOG::warn);
         }
-        return TlsContexts.client(own, TlsContexts.trust(files.tlsCa()));
+        return TlsContexts.client(
+                own,
+                authorities.isPresent()
+                        ? TlsContexts.trust(authorities.get())
+                        : TlsContexts.trust(List.of()));
+    }
+
+    private static Optional<Pem> pem(Optional<Path> file, Optional<String> text, String setting)
+            throws IOException {
+        return file.isPresent()
+                ? Optional.of(Pem.read(file.get()))
+                : text.map(given -> new Pem(setting, given));
     }
 
     SslContext tls() {

@@ -180,6 +180,7 @@ public record Failure(
         for (Throwable at = cause; at != null; at = at.getCause()) {
             if (at instanceof ConnectException
                     || at instanceof ClusterGuard.NotSent
+                    || at instanceof ConnectionToken.Missing
                     || at instanceof UnknownHostException
                     || at instanceof NoRouteToHostException
                     || isNetworkUnreachable(at)) {

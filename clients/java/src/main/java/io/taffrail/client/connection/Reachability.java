@@ -48,6 +48,7 @@ final class Reachability {
             return Optional.empty();
         }
         channels.failed(failure.address());
+        channels.outageLog().failed(unreachable(failure));
         if (!failing) {
             failing = true;
             failingSinceNanos = clock.nanoTime();

@@ -6,7 +6,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /** Rules that the blocking methods of the client share. */
 public final class Waits {
@@ -47,5 +50,30 @@ public final class Waits {
                     false,
                     null);
         }
+    }
+
+    /**
+     * Waits until a future is done, and returns whether it is. An earlier interrupt does not end
+     * the wait, because it is the usual reason to close. A new one does. Keeps both.
+     */
+    public static boolean awaitDone(CompletableFuture<?> step, Duration timeout) {
+        boolean interrupted = Thread.interrupted();
+        try {
+            step.get(nanos(timeout), TimeUnit.NANOSECONDS);
+        } catch (InterruptedException e) {
+            interrupted = true;
+        } catch (TimeoutException | ExecutionException e) { // the caller looks at the future
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
+        }
+        return step.isDone();
+    }
+
+    /** Returns a function for the time that is left of a limit which begins now. */
+    public static Supplier<Duration> countdown(Duration timeout) {
+        long deadlineNanos = System.nanoTime() + nanos(timeout);
+        return () -> Duration.ofNanos(Math.max(0, deadlineNanos - System.nanoTime()));
     }
 }

@@ -13,6 +13,7 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.OutageLog;
 import io.taffrail.client.connection.Route;
 import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
@@ -73,6 +74,8 @@ final class FetchSession implements FetchStream.Listener {
     private final Map<HostPort, FetchStream> streams = new HashMap<>();
     private final Runnable onNews = this::lookForNewLeaders;
     private final Traffic lane;
+    private final OutageLog outage =
+            new OutageLog("some partitions of a consumer", System::nanoTime);
     private PartitionReader overdue; // whose expired token poll must report; null if none
     private boolean woken;
     private boolean closed;
@@ -146,6 +149,7 @@ final class FetchSession implements FetchStream.Listener {
             }
         }
         List.copyOf(streams.values()).forEach(stream -> stream.breakOffIfSilent(now));
+        outage.follow(lastFailure(), connection.channels().outageLog());
     }
 
     synchronized void assign(Collection<PartitionReader> assigned) {
@@ -253,9 +257,15 @@ final class FetchSession implements FetchStream.Listener {
         }
         if (failure == null) {
             openSlot(reader);
+            return;
+        }
+        reader.setOpening(false);
+        TaffrailException why = unwrap(failure);
+        if (why.retriable() && !connection.settings().waitForBroker()) {
+            reader.attemptFailed(why);
+            reopenLater(reader, TICK);
         } else {
-            reader.setOpening(false);
-            fail(reader, unwrap(failure));
+            fail(reader, why);
             notifyAll();
         }
     }

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -131,7 +132,7 @@ final class PartitionReader {
 
     /** Continues at another position. Discards fetched records and the last failure. */
     void seek(StartFrom from) {
-        start = from;
+        start = Objects.requireNonNull(from, "start");
         position =
                 from instanceof StartFrom.AtOffset at
                         ? new Position(OptionalLong.of(at.offset()), at.leaderEpoch())

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.group;
 
+import com.google.common.collect.Iterables;
 import io.grpc.Metadata;
 import io.taffrail.api.GroupPositionTranslator;
 import io.taffrail.api.v1.AssignmentChanges;
@@ -8,10 +9,12 @@ import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Membership;
+import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Backoff;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.StreamCall;
 import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
@@ -23,8 +26,12 @@ import io.taffrail.model.group.GrantedPosition;
 import io.taffrail.model.group.MemberState;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -67,6 +74,13 @@ final class GroupMembership {
             List<GrantedPosition> revoked,
             boolean mayProcess) {}
 
+    /**
+     * Positions in a partition that the member has not released.
+     *
+     * @param nextOffset offset after the delivered records
+     */
+    record Progress(GrantedPosition processed, long committedOffset, long nextOffset) {}
+
     private final Connection connection;
     private final Membership terms;
     private final boolean announcesRevocations;
@@ -75,6 +89,11 @@ final class GroupMembership {
     private final Backoff backoff = new Backoff();
     private final Set<TopicPartition> announced = new HashSet<>();
     private final List<GrantedPosition> lost = new ArrayList<>();
+    private final Map<TopicPartition, GrantedPosition> stored = new HashMap<>();
+
+    /** Grants that only {@link #release} may release. */
+    private final Map<TopicPartition, Long> held = new HashMap<>();
+
     private final CompletableFuture<Boolean> left = new CompletableFuture<>();
 
     private String memberId;
@@ -86,6 +105,8 @@ final class GroupMembership {
     private boolean everJoined;
     private boolean leaving;
     private boolean changed;
+    private boolean timeoutReported;
+    private long lostCount;
     private int failuresInRow;
     private int refusalsInRow; // because another process has the member id
     private int sessionTimeoutMs;
@@ -164,6 +185,7 @@ final class GroupMembership {
         connection.reached(address);
         heardMs = nowMs;
         state.heard(nowMs);
+        timeoutReported = false;
         if (response.hasJoined()) {
             memberId = response.getJoined().getMemberId();
             sessionTimeoutMs = response.getJoined().getSessionTimeoutMs();
@@ -193,14 +215,35 @@ final class GroupMembership {
             List<GrantedPosition> assigned =
                     GroupPositionTranslator.toModel("assigned", changes.getAssignedList());
             assigned.forEach(each -> announced.remove(each.partition()));
-            lost.addAll(
+            noteLost(
                     state.changed(
                             GroupPositionTranslator.toModel("lost", changes.getLostList()),
                             GroupPositionTranslator.toModel("revoked", changes.getRevokedList()),
                             assigned));
+            assigned.forEach(each -> stored.put(each.partition(), each));
         } catch (RefusedException e) {
             throw new IllegalStateException("broker " + address + " sent invalid changes", e);
         }
+    }
+
+    private void noteLost(List<GrantedPosition> partitions) {
+        lost.addAll(partitions);
+        lostCount += partitions.size();
+        partitions.forEach(each -> stored.remove(each.partition()));
+        if (!partitions.isEmpty()) {
+            HealthLog.LOG.warn(
+                    "group {}: lost partitions {}, so their uncommitted records will be repeated;"
+                            + " this member was unreachable or exceeded releaseTimeout, or the group was reset",
+                    terms.getGroupId(),
+                    names(partitions));
+        }
+    }
+
+    private static List<PartitionRef> names(List<GrantedPosition> partitions) {
+        return partitions.stream()
+                .map(GrantedPosition::partition)
+                .map(each -> PartitionRef.of(each.topic(), each.partition()))
+                .toList();
     }
 
     private synchronized void onEnd(int stream, Failure why) {
@@ -218,7 +261,7 @@ final class GroupMembership {
         LOG.debug("group {}: {}", terms.getGroupId(), why.message());
         Optional<TaffrailException> unreachable = connection.failed(why);
         lastAttempt = why.toException("cannot join group " + terms.getGroupId());
-        if (unreachable.isPresent() && !everJoined) {
+        if (unreachable.isPresent() && !everJoined && connection.settings().waitForBroker()) {
             fail(unreachable.get());
         } else if (refusalsInRow > 1) { // the other process was not just about to disappear
             fail(
@@ -257,6 +300,15 @@ final class GroupMembership {
             return;
         }
         connection.later(TICK, this::tick);
+        if (!timeoutReported && !mayProcess() && !state.owned().isEmpty()) {
+            timeoutReported = true;
+            HealthLog.LOG.warn(
+                    "group {}: no answer for {} ms, so this member may have lost partitions {},"
+                            + " and their uncommitted records may be repeated",
+                    terms.getGroupId(),
+                    sessionTimeoutMs,
+                    names(state.owned()));
+        }
         long patienceMs = joined ? sessionTimeoutMs / 2 : OPENING_PATIENCE_MS;
         if (call != null && nowMs() - heardMs > patienceMs) {
             connection.channels().failed(address);
@@ -302,6 +354,58 @@ final class GroupMembership {
 
     synchronized Optional<String> memberId() {
         return everJoined ? Optional.of(memberId) : Optional.empty();
+    }
+
+    /** Returns false before the member has joined, and after a session timeout. */
+    synchronized boolean mayProcess() {
+        return everJoined && state.mayProcess(nowMs());
+    }
+
+    synchronized long lostCount() {
+        return lostCount;
+    }
+
+    synchronized List<Progress> progress() {
+        Map<TopicPartition, GrantedPosition> processed = new HashMap<>(stored);
+        state.uncommitted().forEach(each -> processed.put(each.partition(), each));
+        List<Progress> all = new ArrayList<>();
+        for (GrantedPosition next : Iterables.concat(state.owned(), state.revoked())) {
+            GrantedPosition done = processed.get(next.partition());
+            boolean soughtBack = done.position().isAfter(next.position());
+            all.add(
+                    new Progress(
+                            soughtBack ? next : done,
+                            stored.get(next.partition()).position().offset(),
+                            next.position().offset()));
+        }
+        return all;
+    }
+
+    /** Keeps a partition after its revocation until {@link #release}. */
+    synchronized void hold(GrantedPosition grant) {
+        held.put(grant.partition(), grant.grant());
+    }
+
+    /** Releases held partitions at their processed positions, although more was delivered. */
+    synchronized void release(Collection<GrantedPosition> grants) {
+        Map<TopicPartition, Long> ended = new HashMap<>();
+        grants.forEach(each -> ended.put(each.partition(), each.grant()));
+        ended.forEach(held::remove);
+        for (Progress each : progress()) {
+            if (Objects.equals(ended.get(each.processed().partition()), each.processed().grant())) {
+                state.finishAt(each.processed());
+            }
+        }
+        releaseFinished();
+    }
+
+    synchronized boolean hasChange() {
+        return changed;
+    }
+
+    /** Returns the partitions that the next {@link #takeChange} will report as lost. */
+    synchronized Set<PartitionRef> newlyLost() {
+        return Set.copyOf(names(lost));
     }
 
     /** Returns the assignment if it may have changed since the last call. */
@@ -387,7 +491,10 @@ final class GroupMembership {
         List<GrantedPosition> released =
                 state.release(
                         nowMs(),
-                        partition -> !announcesRevocations || announced.contains(partition));
+                        partition ->
+                                !held.containsKey(partition)
+                                        && (!announcesRevocations
+                                                || announced.contains(partition)));
         if (!released.isEmpty()) {
             call.send(
                     JoinRequest.newBuilder()
@@ -402,12 +509,19 @@ final class GroupMembership {
 
     synchronized void committed(GrantedPosition position) {
         state.committed(position);
+        stored.computeIfPresent(
+                position.partition(),
+                (partition, last) ->
+                        last.grant() == position.grant()
+                                        && position.position().isAfter(last.position())
+                                ? position
+                                : last);
     }
 
     /** Called when the coordinator refused a commit because the partition has another owner. */
     synchronized void lost(GrantedPosition position) {
         if (state.lost(position)) {
-            lost.add(position);
+            noteLost(List.of(position));
             changed = true;
             onChange.run();
         }
@@ -419,6 +533,7 @@ final class GroupMembership {
      */
     synchronized CompletableFuture<Boolean> leave() {
         leaving = true;
+        reportUnprocessed();
         if (call == null) {
             left.complete(false);
             return left;
@@ -432,6 +547,22 @@ final class GroupMembership {
             connection.later(LEAVE_PATIENCE, () -> left.complete(false));
         }
         return left;
+    }
+
+    /** Leaves out held partitions, whose owner reads ahead of the application. */
+    private void reportUnprocessed() {
+        List<GrantedPosition> unfinished =
+                progress().stream()
+                        .filter(each -> each.processed().position().offset() < each.nextOffset())
+                        .map(Progress::processed)
+                        .filter(each -> !held.containsKey(each.partition()))
+                        .toList();
+        if (!unfinished.isEmpty()) {
+            HealthLog.LOG.warn(
+                    "group {}: leaving with uncommitted records of {}, which will be repeated",
+                    terms.getGroupId(),
+                    names(unfinished));
+        }
     }
 
     /** Ends the stream if it is still open. */

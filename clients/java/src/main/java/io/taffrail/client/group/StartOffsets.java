@@ -8,6 +8,7 @@ import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.connection.Waits;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Lookup of the offset to which a start leads. A group needs the offset itself, because it commits
@@ -24,6 +25,7 @@ final class StartOffsets {
 
     /** Returns the start as an offset. Waits for a broker's answer, except if it is one. */
     StartFrom.AtOffset find(StartFrom start) {
+        Objects.requireNonNull(start, "start");
         if (start instanceof StartFrom.AtOffset at) {
             return at;
         }
@@ -44,7 +46,7 @@ final class StartOffsets {
                                 : OffsetSpec.stable()));
     }
 
-    private ListedOffset ask(OffsetSpec spec) {
+    ListedOffset ask(OffsetSpec spec) {
         ListedOffset found = Waits.await(admin.listOffsets(Map.of(partition, spec))).get(partition);
         if (found.error().isPresent()) {
             throw found.error().get();

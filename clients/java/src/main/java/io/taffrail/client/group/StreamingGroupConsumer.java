@@ -5,6 +5,7 @@ import io.taffrail.client.Admin;
 import io.taffrail.client.AssignmentListener;
 import io.taffrail.client.Consumer;
 import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.ConsumerStats;
 import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
@@ -36,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -67,6 +69,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private final StreamingConsumer reader;
     private final GroupMembership membership;
     private final GroupCommits commits;
+    private final PartitionEnds ends;
     private final Object polling = new Object();
 
     /** Partitions of which the application was informed, with their grants. */
@@ -85,6 +88,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     private final PollPace pace; // guarded by polling
     private boolean finishing; // guarded by polling
+    private long returnedCount; // guarded by polling
+    private volatile long processedCount;
     private volatile Optional<TransactionInput> transactions = Optional.empty();
     private volatile boolean woken;
     private long gapsCheckedNanos = System.nanoTime(); // guarded by polling
@@ -119,10 +124,38 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                         settings.listener() != AssignmentListener.NONE,
                         reader::wakeup);
         this.commits = new GroupCommits(connection, groupId, membership);
+        this.ends = new PartitionEnds(connection, admin, this::assignment);
     }
 
     @Override
     public List<ConsumerRecord> poll(Duration timeout) {
+        long timeoutNanos = Waits.nanos(timeout);
+        return pollWith(
+                nowNanos -> {
+                    List<ConsumerRecord> records =
+                            awaitRecords(nowNanos + timeoutNanos, pace.nextLimit(nowNanos), false);
+                    pace.returned(records.size(), System.nanoTime());
+                    return records;
+                });
+    }
+
+    @Override
+    public List<ConsumerRecord> poll(int maxRecords, Duration timeout) {
+        if (maxRecords < 1) {
+            throw new IllegalArgumentException(
+                    "maxRecords is " + maxRecords + ": allowed is 1 and above");
+        }
+        long timeoutNanos = Waits.nanos(timeout);
+        return pollWith(nowNanos -> collect(nowNanos + timeoutNanos, maxRecords));
+    }
+
+    /** Polls records of the partition whose turn it is. */
+    List<ConsumerRecord> pollOnePartition(long timeoutNanos, int maxRecords) {
+        return pollWith(nowNanos -> awaitRecords(nowNanos + timeoutNanos, maxRecords, true));
+    }
+
+    /** Does what all polls share. {@code reading} gets the present time. */
+    private List<ConsumerRecord> pollWith(LongFunction<List<ConsumerRecord>> reading) {
         if (Thread.holdsLock(polling)) {
             throw new IllegalStateException("cannot poll in the consumer's own listener");
         }
@@ -135,14 +168,49 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 membership.processedAll();
                 commits.commitSoon();
             }
-            List<ConsumerRecord> records =
-                    awaitRecords(nowNanos + Waits.nanos(timeout), pace.nextLimit(nowNanos));
-            pace.returned(records.size(), System.nanoTime());
+            processedCount = returnedCount;
+            List<ConsumerRecord> records = reading.apply(nowNanos);
+            returnedCount += records.size();
             return records;
         }
     }
 
-    private List<ConsumerRecord> awaitRecords(long deadlineNanos, int maxRecords) {
+    /**
+     * Ends at a change of the assignment, because the listener must not learn of it before the
+     * application has these records.
+     */
+    private List<ConsumerRecord> collect(long deadlineNanos, int maxRecords) {
+        List<ConsumerRecord> records = new ArrayList<>(awaitRecords(deadlineNanos, 1, true));
+        if (records.isEmpty() || repeatsAbortedInput()) {
+            return records;
+        }
+        int share = Math.max(1, maxRecords / Math.max(1, assignment().size()));
+        long bytes = RecordBytes.of(records);
+        while (records.size() < maxRecords
+                && bytes < RecordBytes.FULL_LIST
+                && !woken
+                && !closed
+                && !membership.hasChange()) {
+            Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
+            List<ConsumerRecord> more;
+            try {
+                more = deliver(read(left, Math.min(share, maxRecords - records.size()), true));
+            } catch (TaffrailException e) {
+                break; // the next poll throws it. Now it would lose records that count as delivered
+            }
+            if (more.isEmpty() && left.isNegative()) {
+                break;
+            }
+            records.addAll(more);
+            bytes += RecordBytes.of(more);
+        }
+        Set<PartitionRef> lost = membership.newlyLost();
+        records.removeIf(record -> lost.contains(record.partitionRef()));
+        return records;
+    }
+
+    private List<ConsumerRecord> awaitRecords(
+            long deadlineNanos, int maxRecords, boolean onePartition) {
         while (true) {
             membership.throwFailure();
             membership.takeChange().ifPresent(this::follow);
@@ -150,7 +218,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 return List.of();
             }
             long waitNanos = Math.min(GAP_CHECK_NANOS, deadlineNanos - System.nanoTime());
-            List<ConsumerRecord> records = deliver(read(Duration.ofNanos(waitNanos), maxRecords));
+            List<ConsumerRecord> records =
+                    deliver(read(Duration.ofNanos(waitNanos), maxRecords, onePartition));
             if ((records.isEmpty() || isGapCheckDue()) && passGaps()) {
                 commits.commitSoon();
             }
@@ -205,9 +274,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     }
 
     /** Reads with the consumer of {@code client.fetch}. Handles failures that will pass. */
-    private List<ConsumerRecord> read(Duration timeout, int maxRecords) {
+    private List<ConsumerRecord> read(Duration timeout, int maxRecords, boolean onePartition) {
         try {
-            return reader.poll(timeout, maxRecords, repeatsAbortedInput());
+            return reader.poll(timeout, maxRecords, onePartition || repeatsAbortedInput());
         } catch (TaffrailException e) {
             if (e.is(LogError.UNKNOWN_TOPIC)) {
                 pauseUnknownTopics();
@@ -315,6 +384,14 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
     }
 
+    GroupMembership membership() {
+        return membership;
+    }
+
+    GroupCommits commits() {
+        return commits;
+    }
+
     public String groupId() {
         return groupId;
     }
@@ -360,7 +437,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         return List.copyOf(positions.values());
     }
 
-    private static LogPosition after(ConsumerRecord record) {
+    static LogPosition after(ConsumerRecord record) {
         return new LogPosition(record.offset() + 1, OptionalInt.of(record.leaderEpoch()));
     }
 
@@ -464,7 +541,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public synchronized Set<PartitionRef> assignment() {
-        return Set.copyOf(assigned.keySet());
+        return membership.mayProcess() ? Set.copyOf(assigned.keySet()) : Set.of();
     }
 
     @Override
@@ -516,7 +593,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
     }
 
-    private synchronized GrantedPosition requireAssigned(PartitionRef partition) {
+    synchronized GrantedPosition requireAssigned(PartitionRef partition) {
         GrantedPosition grant = assigned.get(partition);
         if (grant == null) {
             throw new IllegalStateException(partition + " is not assigned to this consumer");
@@ -582,6 +659,35 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     }
 
     @Override
+    public synchronized ConsumerStats stats() {
+        boolean isMember = !closed && membership.mayProcess();
+        List<ConsumerStats.Partition> partitions =
+                isMember ? membership.progress().stream().map(this::statsOf).toList() : List.of();
+        boolean knowsLag = isMember && partitions.stream().allMatch(each -> each.lag() != null);
+        return new ConsumerStats(
+                isMember && membership.lastFailure().or(reader::lastFailure).isEmpty(),
+                lastFailure().map(Throwable::getMessage).orElse(null),
+                processedCount,
+                0,
+                0,
+                0,
+                0,
+                membership.lostCount(),
+                knowsLag ? partitions.stream().mapToLong(ConsumerStats.Partition::lag).sum() : null,
+                partitions);
+    }
+
+    private ConsumerStats.Partition statsOf(GroupMembership.Progress progress) {
+        PartitionRef partition = ref(progress.processed());
+        return ends.stats(
+                partition,
+                progress,
+                read.containsKey(partition)
+                        ? reader.highWatermark(partition)
+                        : OptionalLong.empty());
+    }
+
+    @Override
     public void wakeup() {
         woken = true;
         reader.wakeup();
@@ -602,6 +708,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             } finally {
                 leave();
                 membership.close();
+                ends.close();
                 reader.close();
                 onClose.run();
                 if (interrupted) {

@@ -9,6 +9,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.RecordBatchLayout;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -25,6 +26,9 @@ import java.util.OptionalLong;
 final class BatchPipeline {
     /** With so many unanswered batches, the open batch keeps growing after its linger time. */
     private static final int UNFILLED_IN_FLIGHT = 5;
+
+    /** Time after its linger time for which a batch that cannot be sent takes more records. */
+    private static final long GROWTH_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final PartitionRef partition;
     private final BatchQueue queue;
@@ -141,6 +145,7 @@ final class BatchPipeline {
             if (next == null) {
                 return false;
             }
+            next.dateNewRecords(now);
             again.add(next);
         }
         prepare(again.element()); // if this throws, failAll still finds the batch
@@ -151,7 +156,7 @@ final class BatchPipeline {
         }
         batch.sentAt(now);
         unanswered.add(batch);
-        slot.send(batch.encoded(), batch.trace());
+        slot.send(batch.encoded(), batch.trace(), batch.expectedOffset());
         return true;
     }
 
@@ -170,9 +175,9 @@ final class BatchPipeline {
         }
     }
 
-    /** Splits a batch that is too large in two. Fails it if it has only one record. */
+    /** Splits a batch that is too large in two. Fails it if it cannot be split. */
     private void divide(ProducerBatch batch) {
-        if (batch.recordCount() > 1) {
+        if (batch.isDivisible()) {
             List<ProducerBatch> halves = batch.split();
             again.addFirst(halves.get(1));
             again.addFirst(halves.get(0));
@@ -181,7 +186,7 @@ final class BatchPipeline {
         int limit = Math.min(maxBatchBytes, refusedBatchBytes - 1);
         batch.fail(
                 new TaffrailException(
-                        "a record for "
+                        (batch.recordCount() == 1 ? "a record for " : "an append to ")
                                 + partition
                                 + " is too large: its batch has "
                                 + batch.entryBytes()
@@ -192,7 +197,7 @@ final class BatchPipeline {
                         Map.of("limit", Integer.toString(limit)),
                         false,
                         null),
-                context.budget());
+                context.outcomes());
     }
 
     /**
@@ -207,7 +212,7 @@ final class BatchPipeline {
     void failAnswered(TaffrailException why) {
         ProducerBatch batch = unanswered.remove();
         if (!batch.isDone()) {
-            batch.fail(why, context.budget());
+            batch.fail(why, context.outcomes());
         }
     }
 
@@ -223,7 +228,7 @@ final class BatchPipeline {
                     ack.hasBaseOffset()
                             ? OptionalLong.of(ack.getBaseOffset())
                             : OptionalLong.empty();
-            batch.complete(baseOffset, ack.getAppendTimeMs(), context.budget());
+            batch.complete(baseOffset, ack.getAppendTimeMs(), context.outcomes());
         }
         return true;
     }
@@ -265,7 +270,7 @@ final class BatchPipeline {
         if (oldest == null) {
             failAll(why);
         } else {
-            oldest.fail(why, context.budget());
+            oldest.fail(why, context.outcomes());
         }
     }
 
@@ -274,33 +279,36 @@ final class BatchPipeline {
         Collection<ProducerBatch> all = new ArrayDeque<>(again);
         again.clear();
         all.addAll(queue.takeAll());
-        all.forEach(batch -> batch.fail(why, context.budget()));
+        all.forEach(batch -> batch.fail(why, context.outcomes()));
     }
 
     /**
-     * Fails batches that are older than the delivery timeout. A batch that was sent stays in its
-     * place until its slot answers or ends. The sequences after it do not change, because the later
-     * batches may be stored too.
+     * Fails batches whose youngest record is older than the delivery timeout. A batch that was sent
+     * stays in its place until its slot answers or ends. The sequences after it do not change,
+     * because the later batches may be stored too.
      */
     void expire(long now, Optional<TaffrailException> lastFailure) {
-        long limit = now - context.settings().deliveryTimeout().toNanos();
+        long timeoutNanos = context.settings().deliveryTimeout().toNanos();
+        long growthNanos = context.settings().linger().toNanos() + GROWTH_NANOS;
+        long limit = now - timeoutNanos;
         for (ProducerBatch sent : unanswered) {
-            if (isExpired(sent, limit) && !sent.isDone()) {
+            if (sent.isOlderThan(limit) && !sent.isDone()) {
                 sent.markMaybeStored();
-                sent.fail(expired(true, lastFailure), context.budget());
+                sent.fail(expired(true, lastFailure), context.outcomes());
             }
         }
-        while (!again.isEmpty() && isExpired(again.peek(), limit)) {
+        while (!again.isEmpty() && again.peek().isOlderThan(limit)) {
             ProducerBatch taken = again.remove();
-            taken.fail(expired(taken.isMaybeStored(), lastFailure), context.budget());
+            taken.fail(expired(taken.isMaybeStored(), lastFailure), context.outcomes());
         }
-        for (ProducerBatch waiting : queue.takeCreatedBefore(limit)) {
-            waiting.fail(expired(false, lastFailure), context.budget());
+        for (ProducerBatch waiting : queue.takeExpired(now, timeoutNanos, growthNanos)) {
+            waiting.fail(expired(false, lastFailure), context.outcomes());
         }
     }
 
-    private static boolean isExpired(ProducerBatch batch, long limit) {
-        return batch.createdNanos() - limit < 0;
+    /** Returns whether the oldest unanswered batch has expired. */
+    boolean awaitsExpired() {
+        return !unanswered.isEmpty() && unanswered.element().isDone();
     }
 
     private TaffrailException expired(
@@ -342,7 +350,7 @@ final class BatchPipeline {
         while (!again.isEmpty()
                 && again.peek().isSequenced()
                 && again.peek().encoded().producerEpoch() == number) {
-            again.remove().complete(OptionalLong.empty(), 0, context.budget());
+            again.remove().complete(OptionalLong.empty(), 0, context.outcomes());
         }
         return true;
     }

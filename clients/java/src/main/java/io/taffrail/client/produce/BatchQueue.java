@@ -44,6 +44,7 @@ final class BatchQueue {
     private final List<CompletableFuture<Optional<FailedRecords>>> transactionResults =
             new ArrayList<>(0);
     private long transactionRecords;
+    private long sealedRecords;
     private final Deque<ProducerBatch> full = new ArrayDeque<>();
     private ProducerBatch open;
     private int lastBytes; // of the batch before the open one
@@ -85,6 +86,31 @@ final class BatchQueue {
         return starts ? Appended.BATCH_STARTED : Appended.NOTHING_NEW;
     }
 
+    /**
+     * Adds records behind all others, as a batch of their own.
+     *
+     * @throws IllegalArgumentException if no batch can hold the records
+     */
+    synchronized void appendAtomically(
+            List<ProducerRecord> records,
+            List<Delivery> deliveries,
+            OptionalLong expectedOffset,
+            Clock clock) {
+        ProducerBatch batch = new ProducerBatch(partition, clock.nanoTime(), builders.apply(0));
+        for (int n = 0; n < records.size(); n++) {
+            batch.append(records.get(n), deliveries.get(n));
+        }
+        batch.makeAtomic(expectedOffset);
+        seal();
+        open = batch;
+        sealOpen();
+    }
+
+    /** Returns the number of records that were ever added. */
+    synchronized long appendedCount() {
+        return sealedRecords + (open == null ? 0 : open.recordCount());
+    }
+
     private void appendToOpen(ProducerRecord record, Delivery delivery, Clock clock) {
         if (open != null) {
             try {
@@ -106,6 +132,7 @@ final class BatchQueue {
             transactionRecords += open.recordCount();
             transactionResults.add(open.done());
         }
+        sealedRecords += open.recordCount();
         lastBytes = open.payloadBytes();
         full.add(open);
         open = null;
@@ -134,13 +161,26 @@ final class BatchQueue {
         return full.isEmpty() && open == null;
     }
 
-    /** Removes and returns the batches that were started before the given time. */
-    synchronized List<ProducerBatch> takeCreatedBefore(long nanos) {
-        if (open != null && open.createdNanos() - nanos < 0) {
-            sealOpen();
+    /**
+     * Removes and returns the batches whose records are all older than the timeout.
+     *
+     * @param growthNanos age at which the open batch is sealed, so that new records do not keep its
+     *     old ones from expiring
+     */
+    synchronized List<ProducerBatch> takeExpired(long now, long timeoutNanos, long growthNanos) {
+        for (var newest = full.descendingIterator(); newest.hasNext(); ) {
+            if (!newest.next().dateNewRecords(now)) {
+                break;
+            }
+        }
+        if (open != null) {
+            open.dateNewRecords(now);
+            if (now - open.createdNanos() > Math.min(growthNanos, timeoutNanos)) {
+                sealOpen();
+            }
         }
         List<ProducerBatch> taken = new ArrayList<>();
-        while (!full.isEmpty() && full.peek().createdNanos() - nanos < 0) {
+        while (!full.isEmpty() && full.peek().isOlderThan(now - timeoutNanos)) {
             taken.add(full.poll());
         }
         return taken;

@@ -103,4 +103,8 @@ final class BufferBudget {
     void giveBack(int bytes) {
         freeBytes.release(bytes);
     }
+
+    int usedBytes() {
+        return maxBytes - freeBytes.availablePermits();
+    }
 }

@@ -3,6 +3,7 @@ package io.taffrail.client.produce;
 
 import io.taffrail.client.TaffrailException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -15,7 +16,11 @@ import java.util.concurrent.CompletableFuture;
 record FailedRecords(long count, TaffrailException first, boolean maybeStored) {
     /** Completes when all batches are done, with their failed records if there are any. */
     static CompletableFuture<Optional<FailedRecords>> of(Collection<ProducerBatch> batches) {
-        var results = batches.stream().map(ProducerBatch::done).toList();
+        return sum(batches.stream().map(ProducerBatch::done).toList());
+    }
+
+    static CompletableFuture<Optional<FailedRecords>> sum(
+            List<CompletableFuture<Optional<FailedRecords>>> results) {
         return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
                         unused ->

@@ -84,6 +84,12 @@ final class PartitionWriter implements Departures.Partition {
         return lastFailure;
     }
 
+    /** Returns whether records wait because of a failure that a retry may cure. */
+    boolean isDelayed() {
+        return lastFailure.filter(TaffrailException::retriable).isPresent()
+                && (opened ? hasUnanswered() : !pipeline.isEmpty());
+    }
+
     /** Sends all batches that are due. Opens a slot first if there is none. */
     void pump() {
         long now = context.turn().nowNanos();
@@ -329,6 +335,7 @@ final class PartitionWriter implements Departures.Partition {
         }
         boolean notWritten =
                 failure.reason().filter(e -> e.outcome() == Outcome.NOT_WRITTEN).isPresent();
+        boolean isOfExpiredBatch = isOfOneBatch(failure) && pipeline.awaitsExpired();
         leaveSlot(!notWritten);
         context.connection().metadata().learn(partition, failure);
         TaffrailException thrown = failure.toException("cannot append to " + partition);
@@ -337,7 +344,9 @@ final class PartitionWriter implements Departures.Partition {
             context.connection().metadata().doubt(from.address());
         }
         LOG.debug("{}", thrown.getMessage());
-        decide(failure);
+        if (!isOfExpiredBatch) { // else the next batch would fail in its place
+            decide(failure);
+        }
         pump();
     }
 

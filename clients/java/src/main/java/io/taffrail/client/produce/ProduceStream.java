@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /**
  * Produce stream to one broker, with a slot for each partition that is written there. Used only on
@@ -41,8 +42,9 @@ final class ProduceStream {
             return address;
         }
 
-        void send(ProducedBatch batch, TraceHeader trace) {
+        void send(ProducedBatch batch, TraceHeader trace, OptionalLong expectedOffset) {
             ProduceRequest.Builder fields = ProduceRequest.newBuilder().setSlot(number);
+            expectedOffset.ifPresent(fields::setExpectedBaseOffset);
             if (trace != null) {
                 fields.setTraceparent(trace.parent()).setTracestate(trace.state());
             }

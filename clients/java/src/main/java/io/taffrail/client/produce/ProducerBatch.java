@@ -32,6 +32,10 @@ final class ProducerBatch {
     private boolean maybeStored;
     private int attempts; // with the present sequence
     private long sentNanos;
+    private long youngestNanos;
+    private int datedCount; // number of records at youngestNanos
+    private boolean atomic;
+    private OptionalLong expectedOffset = OptionalLong.empty();
     private TraceHeader trace; // of the first record that is traced; null if there is none
 
     ProducerBatch(PartitionRef partition, long createdNanos, RecordBatchBuilder builder) {
@@ -51,6 +55,8 @@ final class ProducerBatch {
         this.attempts = whole.attempts;
         this.maybeStored = whole.maybeStored;
         this.trace = whole.trace;
+        this.youngestNanos = whole.youngestNanos;
+        this.datedCount = deliveries.size();
     }
 
     /**
@@ -90,6 +96,39 @@ final class ProducerBatch {
 
     long createdNanos() {
         return createdNanos;
+    }
+
+    /**
+     * Takes this time as that of the records which were added since the last call, and returns
+     * whether there are any. The producer's thread calls it at each tick, which saves {@code send}
+     * a look at the clock for each record.
+     */
+    boolean dateNewRecords(long nowNanos) {
+        if (datedCount == deliveries.size()) {
+            return false;
+        }
+        datedCount = deliveries.size();
+        youngestNanos = nowNanos;
+        return true;
+    }
+
+    /** Returns whether even the youngest record was dated before this time. */
+    boolean isOlderThan(long nanos) {
+        return youngestNanos - nanos < 0;
+    }
+
+    /** Forbids splitting, and sets the offset at which the log must end. */
+    void makeAtomic(OptionalLong expected) {
+        atomic = true;
+        expectedOffset = expected;
+    }
+
+    boolean isDivisible() {
+        return !atomic && deliveries.size() > 1;
+    }
+
+    OptionalLong expectedOffset() {
+        return expectedOffset;
     }
 
     long sentNanos() {
@@ -201,8 +240,8 @@ final class ProducerBatch {
      *
      * @param baseOffset offset of the first record; empty if the broker no longer knows it
      */
-    void complete(OptionalLong baseOffset, long appendTimeMs, BufferBudget budget) {
-        giveBack(budget);
+    void complete(OptionalLong baseOffset, long appendTimeMs, Outcomes outcomes) {
+        outcomes.stored(deliveries.size(), bufferedBytes());
         for (int n = 0; n < deliveries.size(); n++) {
             Delivery delivery = deliveries.get(n);
             OptionalLong offset =
@@ -215,18 +254,18 @@ final class ProducerBatch {
         done.complete(Optional.empty());
     }
 
-    void fail(TaffrailException why, BufferBudget budget) {
-        giveBack(budget);
+    void fail(TaffrailException why, Outcomes outcomes) {
+        outcomes.failed(partition.topic(), deliveries.size(), bufferedBytes(), why);
         TaffrailException thrown = maybeStored ? why.withMaybeStored() : why;
         deliveries.forEach(delivery -> delivery.completeExceptionally(thrown));
         done.complete(Optional.of(new FailedRecords(deliveries.size(), thrown, maybeStored)));
     }
 
-    private void giveBack(BufferBudget budget) {
+    private int bufferedBytes() {
         int bytes = 0;
         for (Delivery delivery : deliveries) {
             bytes += delivery.bufferedBytes();
         }
-        budget.giveBack(bytes);
+        return bytes;
     }
 }

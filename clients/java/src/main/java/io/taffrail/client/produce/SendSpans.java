@@ -65,13 +65,13 @@ final class SendSpans {
         }
     }
 
-    Span start(ProducerRecord record) {
-        return tracer.spanBuilder("send " + record.topic())
+    Span start(String topic) {
+        return tracer.spanBuilder("send " + topic)
                 .setSpanKind(SpanKind.PRODUCER)
                 .setAttribute(SYSTEM, "taffrail")
                 .setAttribute(OPERATION, "send")
                 .setAttribute(OPERATION_TYPE, "send")
-                .setAttribute(TOPIC, record.topic())
+                .setAttribute(TOPIC, topic)
                 .startSpan();
     }
 

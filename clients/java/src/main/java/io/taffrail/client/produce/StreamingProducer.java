@@ -5,10 +5,13 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
+import io.taffrail.client.ProducerStats;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.OutageLog;
 import io.taffrail.client.connection.TopicInfo;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.model.Clock;
@@ -20,11 +23,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -45,6 +47,10 @@ public final class StreamingProducer implements Producer {
     private final Connection connection;
     private final Clock clock;
     private final BufferBudget budget;
+    private final Outcomes outcomes;
+    private final TopicLookup topics;
+    private final TopicBacklog backlog;
+    private final OutageLog outage;
     private final BatchBuilders builders;
     private final ProducerTurn turn;
     private final StartedBatches started;
@@ -66,7 +72,13 @@ public final class StreamingProducer implements Producer {
      */
     public StreamingProducer(
             ProducerSettings settings, Connection connection, Clock clock, Runnable onClose) {
-        this(settings, connection, clock, onClose, Optional.empty());
+        this(settings, connection, clock, onClose, true, Optional.empty());
+    }
+
+    /** Creates a producer that does not log failed records, because its owner sends them again. */
+    public static Producer quiet(ProducerSettings settings, Connection connection) {
+        return new StreamingProducer(
+                settings, connection, Clock.SYSTEM, () -> {}, false, Optional.empty());
     }
 
     /**
@@ -78,6 +90,7 @@ public final class StreamingProducer implements Producer {
             Connection connection,
             Clock clock,
             Runnable onClose,
+            boolean logsFailures,
             Optional<Supplier<ProducerIdentity>> transaction) {
         this.transaction = transaction;
         this.settings = settings;
@@ -85,6 +98,9 @@ public final class StreamingProducer implements Producer {
         this.clock = clock;
         this.onClose = onClose;
         this.budget = new BufferBudget(settings.maxBufferedBytes(), settings.maxBlock());
+        this.outcomes = new Outcomes(budget, clock::nanoTime, logsFailures);
+        this.topics = new TopicLookup(settings, connection, clock);
+        this.outage = new OutageLog("some partitions of a producer", clock::nanoTime);
         this.builders = new BatchBuilders(settings, writers::size);
         this.turn = new ProducerTurn(clock, this::onBug);
         this.started = new StartedBatches(turn, settings.linger());
@@ -93,12 +109,13 @@ public final class StreamingProducer implements Producer {
                 new WriterContext(
                         settings,
                         connection,
-                        budget,
+                        outcomes,
                         turn,
                         new ProduceStreams(connection.channels(), turn, settings.linger()),
                         new IdentitySource(connection, turn),
                         builders::giveBack,
                         this::onFenced);
+        this.backlog = new TopicBacklog(context, this::sendAll);
         connection.metadata().addListener(onNews);
         turn.later(tick, this::tick);
     }
@@ -121,33 +138,95 @@ public final class StreamingProducer implements Producer {
 
     @Override
     public CompletableFuture<RecordMetadata> send(ProducerRecord record) {
+        long bytes = BufferBudget.sizeOf(record);
+        Optional<TopicInfo> topic;
+        try {
+            topic = admit(record.topic(), bytes);
+        } catch (TaffrailException e) {
+            return outcomes.refused(record.topic(), 1, 0, e);
+        }
+        if (topic.isPresent()) {
+            return enqueue(record, topic.get(), (int) bytes);
+        }
+        ProducerRecord copy = RecordCopy.of(record, clock.wallMs());
+        return defer(record.topic(), 1, (int) bytes, found -> enqueue(copy, found, (int) bytes));
+    }
+
+    @Override
+    public CompletableFuture<RecordMetadata> append(
+            PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset) {
+        AtomicAppend append =
+                AtomicAppend.copyOf(partition, records, expectedOffset, clock.wallMs());
+        Optional<TopicInfo> topic;
+        try {
+            topic = admit(partition.topic(), append.bytes());
+        } catch (TaffrailException e) {
+            return outcomes.refused(partition.topic(), records.size(), 0, e);
+        }
+        return topic.isPresent()
+                ? enqueueAll(append, topic.get())
+                : defer(
+                        partition.topic(),
+                        records.size(),
+                        (int) append.bytes(),
+                        found -> enqueueAll(append, found));
+    }
+
+    /** Reserves memory for a call. Returns its topic, or empty if it must wait in the backlog. */
+    private Optional<TopicInfo> admit(String name, long bytes) {
         if (closed) {
             throw new IllegalStateException("the producer is closed");
         }
         if (fatal != null) {
-            return CompletableFuture.failedFuture(fatal);
+            throw fatal;
         }
-        TopicInfo topic;
-        try {
-            topic = topic(record.topic());
-        } catch (TaffrailException e) {
-            return CompletableFuture.failedFuture(e);
-        }
-        if (record.partition().isPresent()
-                && record.partition().getAsInt() >= topic.partitionCount()) {
-            return CompletableFuture.failedFuture(noSuchPartition(record, topic));
-        }
-        long bytes = BufferBudget.sizeOf(record);
-        var refused = budget.take(bytes, !turn.isCurrent());
+        Optional<TopicInfo> topic =
+                backlog.has(name) ? Optional.empty() : topics.find(name, transaction.isEmpty());
+        Optional<TaffrailException> refused = budget.take(bytes, !turn.isCurrent());
         if (refused.isPresent()) {
-            return CompletableFuture.failedFuture(refused.get());
+            throw refused.get();
         }
-        return append(record, topic, (int) bytes);
+        return topic;
     }
 
-    private CompletableFuture<RecordMetadata> append(
+    private CompletableFuture<RecordMetadata> defer(
+            String topic,
+            int records,
+            int bytes,
+            Function<TopicInfo, CompletableFuture<RecordMetadata>> enqueue) {
+        CompletableFuture<RecordMetadata> result = backlog.add(topic, records, bytes, enqueue);
+        if (hasEnded()) {
+            backlog.failAll(whyEnded());
+        }
+        return result;
+    }
+
+    private CompletableFuture<RecordMetadata> enqueueAll(AtomicAppend append, TopicInfo topic) {
+        int count = append.records().size();
+        int bytes = (int) append.bytes();
+        int partition = append.partition().partition();
+        if (partition >= topic.partitionCount()) {
+            return outcomes.refused(topic.topic(), count, bytes, noSuchPartition(partition, topic));
+        }
+        PartitionWriter writer = writer(append.partition());
+        List<Delivery> deliveries = append.newDeliveries(turn);
+        try {
+            writer.queue()
+                    .appendAtomically(append.records(), deliveries, append.expectedOffset(), clock);
+        } catch (IllegalArgumentException e) {
+            return outcomes.refused(topic.topic(), count, bytes, writer.queue().refused(e));
+        }
+        turn.execute(writer::pump);
+        failIfEnded(writer);
+        return deliveries.get(0);
+    }
+
+    private CompletableFuture<RecordMetadata> enqueue(
             ProducerRecord record, TopicInfo topic, int bytes) {
         int partition = partitionOf(record, topic.partitionCount());
+        if (record.partition().isPresent() && partition >= topic.partitionCount()) {
+            return outcomes.refused(topic.topic(), 1, bytes, noSuchPartition(partition, topic));
+        }
         PartitionWriter writer = writer(PartitionRef.of(record.topic(), partition));
         Delivery delivery =
                 new Delivery(record.timestampMs().orElseGet(clock::wallMs), bytes, turn);
@@ -155,8 +234,7 @@ public final class StreamingProducer implements Producer {
         try {
             appended = writer.queue().append(record, delivery, clock);
         } catch (IllegalArgumentException e) {
-            budget.giveBack(bytes);
-            return CompletableFuture.failedFuture(writer.queue().refused(e));
+            return outcomes.refused(topic.topic(), 1, bytes, writer.queue().refused(e));
         }
         if (appended == BatchQueue.Appended.BATCH_STARTED && writer.isOpen()) {
             started.add(writer);
@@ -166,11 +244,23 @@ public final class StreamingProducer implements Producer {
         if (appended == BatchQueue.Appended.BATCH_FULL && choosesFreely(record)) {
             sticky(record.topic()).leave(partition, topic.partitionCount());
         }
-        if (stopping || fatal != null) { // the producer's thread may not look at the queue again
-            TaffrailException why = fatal != null ? fatal : closedWhileSending();
-            writer.queue().takeAll().forEach(batch -> batch.fail(why, budget));
-        }
+        failIfEnded(writer);
         return delivery;
+    }
+
+    private void failIfEnded(PartitionWriter writer) {
+        if (hasEnded()) {
+            writer.queue().takeAll().forEach(batch -> batch.fail(whyEnded(), outcomes));
+        }
+    }
+
+    /** Returns whether the producer's thread may not look at new records. */
+    private boolean hasEnded() {
+        return stopping || fatal != null;
+    }
+
+    private TaffrailException whyEnded() {
+        return fatal != null ? fatal : closedWhileSending();
     }
 
     private static boolean choosesFreely(ProducerRecord record) {
@@ -201,86 +291,85 @@ public final class StreamingProducer implements Producer {
         return new PartitionWriter(partition, queue, context);
     }
 
-    private TopicInfo topic(String name) {
-        return connection.metadata().known(name).orElseGet(() -> awaitTopic(name));
-    }
-
-    /** Waits for a topic's metadata, and meanwhile for the renewal of an expired token. */
-    private TopicInfo awaitTopic(String name) {
-        long deadlineNanos = clock.nanoTime() + settings.maxBlock().toNanos();
-        Optional<TaffrailException> expired = Optional.empty();
-        while (true) {
-            try {
-                return awaitTopic(name, deadlineNanos - clock.nanoTime());
-            } catch (TaffrailException e) {
-                if (!e.is(LogError.BAD_CREDENTIALS) || !e.retriable()) {
-                    throw e.getCause() instanceof TimeoutException ? expired.orElse(e) : e;
-                }
-                expired = Optional.of(e);
-            }
-        }
-    }
-
-    private TopicInfo awaitTopic(String name, long nanos) {
-        CompletableFuture<TopicInfo> found = connection.metadata().topic(name);
-        try {
-            return found.get(nanos, TimeUnit.NANOSECONDS);
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof TaffrailException refused) {
-                throw refused;
-            }
-            throw new IllegalStateException(e.getCause());
-        } catch (TimeoutException e) {
-            throw new TaffrailException(
-                    "received no metadata of topic '"
-                            + name
-                            + "' within "
-                            + settings.maxBlock().toMillis()
-                            + " ms",
-                    null,
-                    "DEADLINE_EXCEEDED",
-                    Map.of(),
-                    true,
-                    e);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new TaffrailException(
-                    "interrupted while waiting for the metadata of topic '" + name + "'",
-                    null,
-                    "CANCELLED",
-                    Map.of(),
-                    true,
-                    e);
-        }
-    }
-
-    private static TaffrailException noSuchPartition(ProducerRecord record, TopicInfo topic) {
+    private static TaffrailException noSuchPartition(int partition, TopicInfo topic) {
         return TaffrailException.of(
                 LogError.UNKNOWN_TOPIC,
                 "topic '"
-                        + record.topic()
+                        + topic.topic()
                         + "' has no partition "
-                        + record.partition().getAsInt()
+                        + partition
                         + "; its partition count is "
                         + topic.partitionCount());
     }
 
     @Override
     public int partitionCount(String topic) {
-        return topic(topic).partitionCount();
+        return topics.require(topic).partitionCount();
     }
 
     @Override
     public Optional<TaffrailException> lastFailure() {
         return writers.values().stream()
                 .flatMap(writer -> writer.lastFailure().stream())
-                .findFirst();
+                .findFirst()
+                .or(() -> backlog.recordCount() > 0 ? brokerFailure() : Optional.empty());
+    }
+
+    private Optional<TaffrailException> brokerFailure() {
+        return connection.channels().outageLog().failure();
+    }
+
+    @Override
+    public ProducerStats stats() {
+        connection.metadata().keepInTouch();
+        long accepted =
+                writers.values().stream().mapToLong(writer -> writer.queue().appendedCount()).sum()
+                        + backlog.recordCount();
+        Optional<TaffrailException> present =
+                Optional.ofNullable(fatal)
+                        .or(this::brokerFailure)
+                        .or(() -> outage.failure().filter(unused -> !budget.isUnused()));
+        return outcomes.stats(!closed && connection.channels().wasAnswered(), present, accepted);
     }
 
     @Override
     public void flush() {
         turn.requireOtherThread("flush");
         Waits.await(flushed());
+    }
+
+    @Override
+    public void flush(Duration timeout) {
+        turn.requireOtherThread("flush");
+        if (!Waits.awaitDone(flushed(), timeout) && !budget.isUnused()) {
+            throw new TaffrailException(
+                    "the flush ended before all records were acknowledged; the producer keeps trying"
+                            + lastFailure().map(last -> ": " + last.getMessage()).orElse(""),
+                    null,
+                    "DEADLINE_EXCEEDED",
+                    Map.of(),
+                    true,
+                    null);
+        }
+    }
+
+    /** Logs the records that the end of the JVM takes with it. */
+    void reportExit() {
+        outcomes.close();
+        long left = stats().buffered();
+        if (left > 0) {
+            HealthLog.LOG.warn(
+                    "dropped {} records, unless they are acknowledged before the JVM has ended; close the client first, or raise exitTimeout{}",
+                    left,
+                    lastFailure().map(last -> ": " + last.getMessage()).orElse(""));
+        }
+    }
+
+    private void sendAll() {
+        for (PartitionWriter writer : writers.values()) {
+            writer.queue().seal();
+            writer.pump();
+        }
     }
 
     /** Sends all batches at once, and returns those since the last call. */
@@ -296,13 +385,15 @@ public final class StreamingProducer implements Producer {
     }
 
     /** Sends all waiting records. Completes when they are done, with those that failed. */
-    private CompletableFuture<Optional<FailedRecords>> flushed() {
+    CompletableFuture<Optional<FailedRecords>> flushed() {
         CompletableFuture<Optional<FailedRecords>> flushed = new CompletableFuture<>();
         Runnable flush =
                 () -> {
                     List<ProducerBatch> unfinished = new ArrayList<>();
                     writers.values().forEach(writer -> writer.seal(unfinished));
-                    var unused = FailedRecords.of(unfinished).thenAccept(flushed::complete);
+                    var unused =
+                            FailedRecords.sum(List.of(FailedRecords.of(unfinished), backlog.done()))
+                                    .thenAccept(flushed::complete);
                     writers.values().forEach(PartitionWriter::pump);
                 };
         return turn.execute(flush) ? flushed : CompletableFuture.completedFuture(Optional.empty());
@@ -315,7 +406,7 @@ public final class StreamingProducer implements Producer {
 
     @Override
     public void close() {
-        close(settings.deliveryTimeout().plus(LONGEST_TICK));
+        close(settings.deliveryTimeout().plus(LONGEST_TICK.multipliedBy(2)));
     }
 
     @Override
@@ -334,8 +425,8 @@ public final class StreamingProducer implements Producer {
             return;
         }
         CompletableFuture<Optional<FailedRecords>> flushed = flushed();
-        awaitDone(flushed, timeout);
-        awaitDone(stop(), STOP_PATIENCE);
+        Waits.awaitDone(flushed, timeout);
+        Waits.awaitDone(stop(), STOP_PATIENCE);
         if (!flushed.isDone()) {
             requireNone(hadRecords);
         }
@@ -354,26 +445,6 @@ public final class StreamingProducer implements Producer {
         }
     }
 
-    /**
-     * Waits for a step of closing. An earlier interrupt does not end the wait, because it is the
-     * usual reason to close.
-     */
-    private static void awaitDone(CompletableFuture<?> step, Duration timeout) {
-        boolean interrupted = Thread.interrupted();
-        try {
-            step.get(Waits.nanos(timeout), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-            interrupted = true;
-        } catch (TimeoutException e) { // the caller fails the remaining records
-        } catch (ExecutionException e) {
-            throw new IllegalStateException(e.getCause());
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
-        }
-    }
-
     /** Fails the remaining records, and ends the producer's thread. */
     private CompletableFuture<Void> stop() {
         stopping = true;
@@ -382,7 +453,8 @@ public final class StreamingProducer implements Producer {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
         Runnable stop =
                 () -> {
-                    writers.values().forEach(writer -> writer.failAll(closedWhileSending()));
+                    failAll(closedWhileSending());
+                    outcomes.close();
                     context.streams().finish();
                     turn.stop();
                     stopped.complete(null);
@@ -393,11 +465,26 @@ public final class StreamingProducer implements Producer {
     private void tick() {
         turn.later(tick, this::tick);
         writers.values().forEach(PartitionWriter::tick);
+        backlog.tick();
+        outcomes.tick();
+        Optional<TaffrailException> delay =
+                writers.values().stream()
+                        .filter(PartitionWriter::isDelayed)
+                        .flatMap(writer -> writer.lastFailure().stream())
+                        .findFirst();
+        if (delay.isPresent() || !outcomes.hasLastBatchFailed()) { // an expiry is no recovery
+            outage.follow(delay, connection.channels().outageLog());
+        }
+    }
+
+    private void failAll(TaffrailException why) {
+        writers.values().forEach(writer -> writer.failAll(why));
+        backlog.failAll(why);
     }
 
     private void onFenced(Failure failure) {
         fatal = failure.toException("this producer can send no more records");
-        writers.values().forEach(writer -> writer.failAll(fatal));
+        failAll(fatal);
     }
 
     private void onBug(Throwable bug) {
@@ -409,7 +496,7 @@ public final class StreamingProducer implements Producer {
                         Map.of(),
                         false,
                         bug);
-        writers.values().forEach(writer -> writer.failAll(fatal));
+        failAll(fatal);
     }
 
     private static TaffrailException closedWhileSending() {

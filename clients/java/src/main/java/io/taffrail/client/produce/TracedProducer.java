@@ -4,13 +4,18 @@ package io.taffrail.client.produce;
 import io.opentelemetry.api.GlobalOpenTelemetry;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.Span;
+import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerStats;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
  * Producer for applications that use OpenTelemetry. Records a span for each record, from {@link
@@ -38,15 +43,44 @@ public final class TracedProducer implements Producer {
 
     @Override
     public CompletableFuture<RecordMetadata> send(ProducerRecord record) {
-        Span span = spans.start(record);
+        return within(record.topic(), span -> producer.send(spans.withContext(record, span)));
+    }
+
+    @Override
+    public CompletableFuture<RecordMetadata> append(
+            PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset) {
+        return within(
+                partition.topic(),
+                span ->
+                        producer.append(
+                                partition,
+                                records.stream()
+                                        .map(each -> spans.withContext(each, span))
+                                        .toList(),
+                                expectedOffset));
+    }
+
+    private CompletableFuture<RecordMetadata> within(
+            String topic, Function<Span, CompletableFuture<RecordMetadata>> sending) {
+        Span span = spans.start(topic);
         try {
-            CompletableFuture<RecordMetadata> sent = producer.send(spans.withContext(record, span));
+            CompletableFuture<RecordMetadata> sent = sending.apply(span);
             var unused = sent.whenComplete((where, failure) -> SendSpans.end(span, where, failure));
             return sent;
         } catch (RuntimeException | Error e) {
             SendSpans.end(span, null, e);
             throw e;
         }
+    }
+
+    @Override
+    public ProducerStats stats() {
+        return producer.stats();
+    }
+
+    @Override
+    public void flush(Duration timeout) {
+        producer.flush(timeout);
     }
 
     @Override

@@ -47,7 +47,7 @@ public final class TracedTransactionalProducer implements TransactionalProducer 
 
     @Override
     public synchronized void send(ProducerRecord record) {
-        Span span = spans.start(record);
+        Span span = spans.start(record.topic());
         try {
             producer.send(spans.withContext(record, span));
         } catch (RuntimeException | Error e) {

@@ -29,6 +29,7 @@ public final class TransactionStreams {
                         connection,
                         Clock.SYSTEM,
                         () -> {},
+                        false,
                         Optional.of(() -> transaction));
     }
 

@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 record WriterContext(
         ProducerSettings settings,
         Connection connection,
-        BufferBudget budget,
+        Outcomes outcomes,
         ProducerTurn turn,
         ProduceStreams streams,
         IdentitySource identities,

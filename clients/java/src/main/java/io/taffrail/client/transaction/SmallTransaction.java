@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.transaction;
 
-import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.grpc.Metadata;
 import io.taffrail.api.HeaderTranslator;
 import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.produce.RecordCopy;
 import io.taffrail.client.produce.TraceHeader;
 import io.taffrail.model.batch.RecordHeader;
 import java.util.ArrayList;
@@ -25,7 +26,7 @@ final class SmallTransaction {
 
     /** Adds a record. Returns whether the transaction is still small. */
     boolean add(ProducerRecord record, long nowMs) {
-        records.add(record.timestampMs().isPresent() ? record : record.withTimestampMs(nowMs));
+        records.add(RecordCopy.of(record, nowMs));
         bytes += RECORD_BYTES + length(record.key()) + length(record.value());
         for (RecordHeader header : record.headers()) {
             bytes += RECORD_BYTES + header.key().length() + header.value().remaining();
@@ -80,10 +81,10 @@ final class SmallTransaction {
         NewRecord.Builder message =
                 NewRecord.newBuilder().setTimestampMs(record.timestampMs().orElseThrow());
         if (record.key() != null) {
-            message.setKey(ByteString.copyFrom(record.key()));
+            message.setKey(UnsafeByteOperations.unsafeWrap(record.key()));
         }
         if (record.value() != null) {
-            message.setValue(ByteString.copyFrom(record.value()));
+            message.setValue(UnsafeByteOperations.unsafeWrap(record.value()));
         }
         return message.addAllHeaders(HeaderTranslator.toProto(record.headers())).build();
     }

@@ -34,7 +34,7 @@ class BatchPipelineTest {
                 new WriterContext(
                         settings,
                         null,
-                        budget,
+                        new Outcomes(budget, System::nanoTime, false),
                         null,
                         null,
                         null,

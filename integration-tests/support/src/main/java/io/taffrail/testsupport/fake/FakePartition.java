@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Log of a partition in memory. It recognises duplicates by the same rules as a broker (P23). */
 public final class FakePartition {
@@ -127,7 +128,8 @@ public final class FakePartition {
     }
 
     /** Appends a batch from a client, unless it is a duplicate. */
-    synchronized Appended append(ProducedBatch batch) throws RefusedException {
+    synchronized Appended append(ProducedBatch batch, OptionalLong expectedOffset)
+            throws RefusedException {
         if (batch.entryBytes() > maxBatchBytes) {
             throw refused(LogError.BATCH_TOO_LARGE, "above " + maxBatchBytes);
         }
@@ -147,9 +149,15 @@ public final class FakePartition {
                         last == null ? LogError.UNKNOWN_PRODUCER : LogError.OUT_OF_ORDER_SEQUENCE,
                         "sequence " + batch.baseSequence() + ", expected " + expected);
             }
+        }
+        if (expectedOffset.orElse(endOffset) != endOffset) {
+            throw refused(LogError.OFFSET_MISMATCH, "the log ends at " + endOffset);
+        }
+        if (batch.producerId() != 0) {
             producers.put(
                     batch.producerId(),
-                    new Last(batch.producerEpoch(), expected + batch.lastOffsetDelta()));
+                    new Last(
+                            batch.producerEpoch(), batch.baseSequence() + batch.lastOffsetDelta()));
             offsets.put(key(batch), endOffset);
         }
         long baseOffset = store(batch, leaderEpoch);

@@ -13,6 +13,7 @@ import io.taffrail.api.v1.ProduceResponse;
 import io.taffrail.model.RefusedException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalLong;
 
 /** Broker's side of a Produce stream. Accepts requests with one batch each. */
 final class FakeProduceStream extends FakeStream<ProduceRequest, ProduceResponse> {
@@ -66,7 +67,11 @@ final class FakeProduceStream extends FakeStream<ProduceRequest, ProduceResponse
         }
         check(request.getBatchesCount() == 1, "%d batches", request.getBatchesCount());
         FakePartition.Appended appended =
-                partition.append(RecordBatchTranslator.toModel(request.getBatches(0)));
+                partition.append(
+                        RecordBatchTranslator.toModel(request.getBatches(0)),
+                        request.hasExpectedBaseOffset()
+                                ? OptionalLong.of(request.getExpectedBaseOffset())
+                                : OptionalLong.empty());
         broker.pumpReaders();
         if (Misdeeds.takes(misdeeds.breaksAfterStoring)) {
             breakOff();

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.client;
+package io.taffrail.client.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.api.BoundedText;
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.ProducerRecord;
 import io.taffrail.model.batch.RecordHeader;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client;
+
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Request of a handler to get the same record or batch again, for example because its database is
+ * down. It uses no attempt, with every {@link OnFailure}. It also counts as the cause of another
+ * exception.
+ */
+public final class RetryLaterException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    private final Duration delay; // null for the back-off
+
+    /** Asks for another call after {@link RetrySettings#backoff}. */
+    public RetryLaterException() {
+        super("try again later");
+        this.delay = null;
+    }
+
+    /** Asks for another call after this time. */
+    public RetryLaterException(Duration delay) {
+        super("try again in " + delay);
+        Positive.checkNotNegative("delay", delay);
+        this.delay = delay;
+    }
+
+    public Optional<Duration> delay() {
+        return Optional.ofNullable(delay);
+    }
+}

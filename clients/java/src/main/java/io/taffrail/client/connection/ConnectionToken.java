@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.connection;
+
+import io.grpc.CallCredentials;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.CompositeCallCredentials;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.model.LogError;
+import java.net.SocketAddress;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Interceptor that gives the calls of one channel a token from the {@link TokenSource}. It keeps
+ * the token until the connection changes or the broker refuses it. Thread-safe.
+ */
+final class ConnectionToken extends CallCredentials implements ClientInterceptor {
+    /** Cause in the status of a call that never left the client, because there was no token. */
+    static final class Missing extends Exception {
+        private static final long serialVersionUID = 1;
+
+        Missing(Throwable cause) {
+            super(cause);
+        }
+    }
+
+    private final TokenSource source;
+    private SocketAddress local; // identifies the connection of the token
+    private CompletableFuture<String> token; // null if a new one is needed
+
+    ConnectionToken(TokenSource source) {
+        this.source = source;
+    }
+
+    @Override
+    public <Q, R> ClientCall<Q, R> interceptCall(
+            MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        CallCredentials all =
+                options.getCredentials() == null
+                        ? this
+                        : new CompositeCallCredentials(options.getCredentials(), this);
+        return new SimpleForwardingClientCall<>(
+                next.newCall(method, options.withCallCredentials(all))) {
+            @Override
+            public void start(ClientCall.Listener<R> listener, Metadata headers) {
+                super.start(watching(listener), headers);
+            }
+        };
+    }
+
+    private <R> ClientCall.Listener<R> watching(ClientCall.Listener<R> listener) {
+        return new SimpleForwardingClientCallListener<>(listener) {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                if (mayHaveExpired(status, trailers)) {
+                    forget();
+                }
+                super.onClose(status, trailers);
+            }
+        };
+    }
+
+    /** Counts RECONNECT too, because a broker ends the streams of an expired token with it. */
+    private static boolean mayHaveExpired(Status status, Metadata trailers) {
+        return status.getCode() == Status.Code.UNAUTHENTICATED
+                || StatusTranslator.fromTrailers(status, trailers)
+                        .filter(failure -> failure.error() == LogError.RECONNECT)
+                        .isPresent();
+    }
+
+    private synchronized void forget() {
+        token = null;
+    }
+
+    private synchronized CompletableFuture<String> tokenFor(SocketAddress connection) {
+        if (token == null
+                || token.isCompletedExceptionally()
+                || !Objects.equals(local, connection)) {
+            local = connection;
+            token = source.fetch();
+        }
+        return token;
+    }
+
+    @Override
+    public void applyRequestMetadata(RequestInfo request, Executor executor, MetadataApplier call) {
+        var unused =
+                tokenFor(request.getTransportAttrs().get(Grpc.TRANSPORT_ATTR_LOCAL_ADDR))
+                        .whenComplete((text, failure) -> apply(call, text, failure));
+    }
+
+    private static void apply(MetadataApplier call, String text, Throwable failure) {
+        if (failure != null) {
+            call.fail(
+                    Status.UNAVAILABLE
+                            .withDescription("the token function failed")
+                            .withCause(new Missing(failure)));
+            return;
+        }
+        Metadata headers = new Metadata();
+        headers.put(CredentialFiles.AUTHORIZATION, "Bearer " + text);
+        call.apply(headers);
+    }
+}

@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.group;
+
+import io.taffrail.client.Admin;
+import io.taffrail.client.AssignmentListener;
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.GroupConsumer;
+import io.taffrail.client.GroupConsumerSettings;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.OffsetSpec;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.model.LogError;
+import io.taffrail.model.group.GrantedPosition;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+
+/**
+ * Member of a group as a processor uses it. It reads only the partitions that the processor wants,
+ * queues changes of the assignment, and keeps a revoked partition until {@link #release}. For one
+ * thread, except {@link #consumer}.
+ */
+public final class ProcessorInput {
+    /** Records of one partition that are decoded at a time. */
+    private static final int MAX_RECORDS = 500;
+
+    /** Kinds of changes, as in {@link AssignmentListener}. */
+    public enum Kind {
+        ASSIGNED,
+        REVOKED,
+        LOST
+    }
+
+    /**
+     * Change of the assignment.
+     *
+     * @param grant grant of an assigned partition
+     */
+    public record Change(Kind kind, PartitionRef partition, Optional<GrantedPosition> grant) {}
+
+    private final StreamingGroupConsumer consumer;
+    private final Admin admin;
+    private final int maxRecords;
+
+    // The thread that closes the consumer calls the listener too.
+    private final Queue<Change> changes = new ConcurrentLinkedQueue<>();
+    private final Set<PartitionRef> wanted = ConcurrentHashMap.newKeySet();
+
+    public ProcessorInput(
+            String groupId,
+            Collection<String> topics,
+            GroupConsumerSettings settings,
+            Connection connection,
+            Admin admin,
+            Runnable onClose) {
+        this.admin = admin;
+        this.maxRecords = Math.min(MAX_RECORDS, settings.reading().maxPollRecords());
+        this.consumer =
+                new StreamingGroupConsumer(
+                        groupId,
+                        topics,
+                        settings.withAutoCommit(false).withListener(new Changes()),
+                        connection,
+                        admin,
+                        onClose);
+    }
+
+    public GroupConsumer consumer() {
+        return consumer;
+    }
+
+    public String groupId() {
+        return consumer.groupId();
+    }
+
+    /** Returns records of one wanted partition. Returns early after a change. */
+    public List<ConsumerRecord> take(long timeoutNanos) {
+        return consumer.pollOnePartition(timeoutNanos, maxRecords);
+    }
+
+    /** Removes and returns the oldest change, or null if there is none. */
+    public Change nextChange() {
+        return changes.poll();
+    }
+
+    public void setWanted(PartitionRef partition, boolean isWanted) {
+        if (isWanted && wanted.add(partition)) {
+            consumer.resume(List.of(partition));
+        } else if (!isWanted && wanted.remove(partition)) {
+            consumer.pause(List.of(partition));
+        }
+    }
+
+    /** Returns false while the partitions may have other owners (G4). */
+    public boolean mayProcess() {
+        return consumer.membership().mayProcess();
+    }
+
+    /** Counts these records and all before them as processed. */
+    public void processed(List<ConsumerRecord> lastRecords) {
+        for (ConsumerRecord last : lastRecords) {
+            consumer.membership()
+                    .processed(last.grant().orElseThrow().at(StreamingGroupConsumer.after(last)));
+        }
+    }
+
+    /** Commits in the background, also what an earlier commit failed to store. */
+    public void commitSoon() {
+        consumer.commits().commitSoon();
+    }
+
+    public void release(Collection<GrantedPosition> grants) {
+        consumer.membership().release(grants);
+    }
+
+    /**
+     * Moves an assigned partition to an offset.
+     *
+     * @throws TaffrailException with OFFSET_OUT_OF_RANGE beyond the end of the log, where the group
+     *     would commit records that do not exist yet
+     */
+    public void startAt(PartitionRef partition, long offset) {
+        long committed = consumer.requireAssigned(partition).position().offset();
+        if (offset > committed) {
+            requireInLog(partition, offset);
+        }
+        if (offset != committed) { // else the position keeps its leader epoch
+            consumer.seek(partition, StartFrom.offset(offset));
+        }
+    }
+
+    private void requireInLog(PartitionRef partition, long offset) {
+        long end =
+                new StartOffsets(admin, partition).ask(OffsetSpec.latest()).offset().orElseThrow();
+        if (offset > end) {
+            throw TaffrailException.of(
+                    LogError.OFFSET_OUT_OF_RANGE,
+                    "cannot start %s at offset %d, because it ends at %d; was the topic created again?"
+                            .formatted(partition, offset, end));
+        }
+    }
+
+    private final class Changes implements AssignmentListener {
+        @Override
+        public void onAssigned(Set<PartitionRef> partitions) {
+            consumer.pause(partitions);
+            for (PartitionRef partition : partitions) {
+                GrantedPosition grant = consumer.requireAssigned(partition);
+                consumer.membership().hold(grant);
+                add(new Change(Kind.ASSIGNED, partition, Optional.of(grant)));
+            }
+        }
+
+        @Override
+        public void onRevoked(Set<PartitionRef> partitions) {
+            partitions.forEach(each -> add(new Change(Kind.REVOKED, each, Optional.empty())));
+        }
+
+        @Override
+        public void onLost(Set<PartitionRef> partitions) {
+            partitions.forEach(each -> add(new Change(Kind.LOST, each, Optional.empty())));
+        }
+
+        private void add(Change change) {
+            wanted.remove(change.partition());
+            changes.add(change);
+            consumer.wakeup();
+        }
+    }
+}

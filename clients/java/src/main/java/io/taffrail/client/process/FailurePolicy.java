@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.process;
+
+import io.taffrail.client.OnFailure;
+import io.taffrail.client.RetryLaterException;
+import io.taffrail.client.RetrySettings;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Decisions about a handler that has thrown. Immutable.
+ *
+ * @param outlivesOutages whether the processor keeps trying after passing failures of the cluster
+ */
+public record FailurePolicy(RetrySettings retry, OnFailure choice, boolean outlivesOutages) {
+    private static final Duration LONGEST_DOUBLED = Duration.ofSeconds(30);
+
+    /** Limit for a chain of causes, which may be a circle. */
+    private static final int MAX_CAUSES = 20;
+
+    public FailurePolicy {
+        if ((choice == OnFailure.DEAD_LETTER) != retry.deadLetterTopic().isPresent()) {
+            throw new IllegalArgumentException(
+                    "onFailure is %s and deadLetterTopic is %s: set DEAD_LETTER and a topic, or neither"
+                            .formatted(choice, retry.deadLetterTopic().orElse("not set")));
+        }
+        if (choice == OnFailure.RETRY && retry.attempts() != RetrySettings.defaults().attempts()) {
+            throw new IllegalArgumentException(
+                    "attempts is set, but RETRY has no limit: remove it, or choose another OnFailure");
+        }
+    }
+
+    public static FailurePolicy ofProcess(RetrySettings retry) {
+        return new FailurePolicy(retry, choose(retry, OnFailure.RETRY), true);
+    }
+
+    public static FailurePolicy ofRun(RetrySettings retry) {
+        return new FailurePolicy(retry, choose(retry, OnFailure.SKIP), false);
+    }
+
+    private static OnFailure choose(RetrySettings retry, OnFailure usual) {
+        return retry.onFailure()
+                .orElse(retry.deadLetterTopic().isPresent() ? OnFailure.DEAD_LETTER : usual);
+    }
+
+    /** Returns the reaction to so many failed attempts. */
+    OnFailure after(long failures) {
+        return failures < retry.attempts() ? OnFailure.RETRY : choice;
+    }
+
+    /** Returns the time to wait after so many failed attempts. */
+    Duration backoffAfter(long failures) {
+        if (retry.backoff().compareTo(LONGEST_DOUBLED) >= 0) {
+            return retry.backoff();
+        }
+        Duration doubled = retry.backoff().multipliedBy(1L << Math.min(failures - 1, 30));
+        return doubled.compareTo(LONGEST_DOUBLED) < 0 ? doubled : LONGEST_DOUBLED;
+    }
+
+    /** Returns the delay that an exception asks for, or empty if it is a failure. */
+    Optional<Duration> postponement(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
+                .limit(MAX_CAUSES)
+                .filter(RetryLaterException.class::isInstance)
+                .findFirst()
+                .map(later -> ((RetryLaterException) later).delay().orElse(retry.backoff()));
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.process;
+
+import io.taffrail.client.AssignmentListener;
+import io.taffrail.client.ConsumerStats;
+import io.taffrail.client.GroupConsumer;
+import io.taffrail.client.Processor;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.Waits;
+import io.taffrail.client.group.ProcessorInput;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Life of a processor: assembles its loop, runs it once, and leaves the group. Thread-safe. */
+public final class Processing {
+    private final ProcessorInput input;
+    private final Connection connection;
+    private final AssignmentListener listener;
+    private final Counters counters = new Counters();
+    private final AtomicBoolean stopped = new AtomicBoolean();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private volatile Processor.StoredOffsets offsets = assigned -> Map.of();
+    private volatile Thread caller; // null before the start
+    private boolean closed;
+
+    public Processing(ProcessorInput input, Connection connection, AssignmentListener listener) {
+        this.input = input;
+        this.connection = connection;
+        this.listener = listener;
+    }
+
+    public synchronized void startAt(Processor.StoredOffsets source) {
+        requireNew();
+        offsets = source;
+    }
+
+    private void requireNew() {
+        if (caller != null || closed) {
+            throw new IllegalStateException(
+                    closed
+                            ? "the processor is closed"
+                            : "the processor has started already; create a new one");
+        }
+    }
+
+    public void records(int concurrency, Processor.Handler handler, FailurePolicy policy)
+            throws InterruptedException {
+        run(
+                new RecordSchedule(concurrency),
+                concurrency,
+                one -> handler.handle(one.get(0)),
+                policy);
+    }
+
+    public void batches(
+            int maxRecords, Duration maxWait, Processor.BatchHandler handler, FailurePolicy policy)
+            throws InterruptedException {
+        run(new BatchSchedule(maxRecords, maxWait), 1, handler, policy);
+    }
+
+    private <T extends Schedule.Task> void run(
+            Schedule<T> schedule,
+            int concurrency,
+            Processor.BatchHandler handler,
+            FailurePolicy policy)
+            throws InterruptedException {
+        synchronized (this) {
+            requireNew();
+            caller = Thread.currentThread();
+        }
+        try (GroupConsumer consumer = input.consumer();
+                var deadLetters =
+                        new DeadLetterTopic(connection, input.groupId(), policy, stopped::get);
+                var attempts = new Attempts(handler, policy, deadLetters, counters)) {
+            deadLetters.requireTopic();
+            var ownership = new Ownership(input, schedule, listener, offsets, policy);
+            var workers = new Workers<T>(concurrency, attempts, this, consumer::wakeup);
+            new HandlerLoop<>(input, schedule, ownership, workers, policy, counters, stopped).run();
+        } finally {
+            ended.complete(null);
+        }
+    }
+
+    public void stop() {
+        stopped.set(true);
+        input.consumer().wakeup();
+    }
+
+    public ConsumerStats stats() {
+        return counters.addTo(input.consumer().stats());
+    }
+
+    /** Returns whether the caller is a handler or listener of this processor. */
+    public boolean isCurrent() {
+        return Thread.currentThread().equals(caller) || Workers.Worker.isCurrentOf(this);
+    }
+
+    /** Runs an action on the processor's thread after it has left its group. */
+    public void afterEnd(Runnable action) {
+        var unused = ended.thenRun(action);
+    }
+
+    /**
+     * Waits for the end of a stopped processor. After the timeout, leaves the group without its
+     * handlers.
+     */
+    public void close(Duration timeout) {
+        synchronized (this) {
+            closed = true;
+        }
+        if (caller != null && !Waits.awaitDone(ended, timeout)) {
+            HealthLog.LOG.warn(
+                    "group {}: closing while a handler still runs, so its record will be repeated",
+                    input.groupId());
+        }
+        input.consumer().close();
+    }
+}

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.process;
+
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.group.RecordBytes;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
+
+/** Schedule of single records. Partitions take turns after each record. */
+final class RecordSchedule implements Schedule<KeyOrder.Entry> {
+    private record Retry(long due, KeyOrder.Entry entry) {}
+
+    private final int concurrency;
+    private final Map<PartitionRef, KeyOrder> partitions = new LinkedHashMap<>();
+
+    /** Partitions in which a record may begin, each once. */
+    private final Queue<KeyOrder> turns = new ArrayDeque<>();
+
+    private final Queue<Retry> retries = new PriorityQueue<>(Comparator.comparingLong(Retry::due));
+    private int running;
+
+    RecordSchedule(int concurrency) {
+        this.concurrency = concurrency;
+    }
+
+    @Override
+    public boolean wants(PartitionRef partition) {
+        KeyOrder order = partitions.get(partition);
+        return order == null
+                || order.isDropped()
+                || order.wants(RecordBytes.FULL_LIST / partitions.size());
+    }
+
+    @Override
+    public void add(List<ConsumerRecord> records, long now) {
+        KeyOrder order =
+                partitions.compute(
+                        records.get(0).partitionRef(),
+                        (partition, known) ->
+                                known == null || known.isDropped()
+                                        ? new KeyOrder(concurrency)
+                                        : known);
+        boolean hadTurn = order.hasNext();
+        records.forEach(order::add);
+        giveTurn(order, hadTurn);
+    }
+
+    private void giveTurn(KeyOrder order, boolean hadTurn) {
+        if (!hadTurn && order.hasNext()) {
+            turns.add(order);
+        }
+    }
+
+    @Override
+    public KeyOrder.Entry next(long now) {
+        while (due() <= now) {
+            KeyOrder.Entry entry = retries.remove().entry();
+            boolean hadTurn = entry.owner().hasNext();
+            entry.owner().resume(entry);
+            giveTurn(entry.owner(), hadTurn);
+        }
+        if (running == concurrency || turns.isEmpty()) {
+            return null;
+        }
+        running++;
+        KeyOrder order = turns.remove();
+        KeyOrder.Entry entry = order.next();
+        giveTurn(order, false);
+        return entry;
+    }
+
+    @Override
+    public long due() {
+        return retries.isEmpty() ? NEVER : retries.element().due();
+    }
+
+    @Override
+    public void finish(KeyOrder.Entry entry) {
+        running--;
+        boolean hadTurn = entry.owner().hasNext();
+        entry.owner().finish(entry);
+        giveTurn(entry.owner(), hadTurn);
+    }
+
+    @Override
+    public void repeat(KeyOrder.Entry entry, Outcome.Again again, long now) {
+        running--;
+        entry.owner().suspend(entry, again.failures());
+        if (!entry.owner().isDropped()) {
+            retries.add(new Retry(now + again.delay().toNanos(), entry));
+        }
+    }
+
+    @Override
+    public List<ConsumerRecord> takeProgress() {
+        List<ConsumerRecord> last = new ArrayList<>();
+        partitions.values().forEach(order -> order.takeProgress().ifPresent(last::add));
+        partitions.values().removeIf(order -> order.isDropped() && !order.isRunning());
+        return last;
+    }
+
+    @Override
+    public void drop(PartitionRef partition) {
+        KeyOrder order = partitions.get(partition);
+        if (order != null) {
+            order.drop();
+            turns.remove(order);
+            retries.removeIf(retry -> retry.entry().owner().isDropped());
+        }
+    }
+
+    @Override
+    public boolean isRunning(PartitionRef partition) {
+        return partitions.containsKey(partition) && partitions.get(partition).isRunning();
+    }
+
+    @Override
+    public int retrying() {
+        return retries.size();
+    }
+}

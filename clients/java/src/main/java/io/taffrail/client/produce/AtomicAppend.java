@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.produce;
+
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.ProducerRecord;
+import java.util.List;
+import java.util.OptionalLong;
+
+/** Records that are stored together or not at all. Immutable. */
+record AtomicAppend(
+        PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset) {
+    AtomicAppend {
+        if (records.isEmpty() || expectedOffset.orElse(0) < 0) {
+            throw new IllegalArgumentException(
+                    "append needs at least one record, and no negative offset");
+        }
+        for (ProducerRecord record : records) {
+            PartitionRef named =
+                    PartitionRef.of(
+                            record.topic(), record.partition().orElse(partition.partition()));
+            if (!named.equals(partition)) {
+                throw new IllegalArgumentException(
+                        "expected records for " + partition + ", but found one for " + named);
+            }
+        }
+    }
+
+    static AtomicAppend copyOf(
+            PartitionRef partition,
+            List<ProducerRecord> records,
+            OptionalLong expectedOffset,
+            long nowMs) {
+        return new AtomicAppend(
+                partition,
+                records.stream().map(each -> RecordCopy.of(each, nowMs)).toList(),
+                expectedOffset);
+    }
+
+    long bytes() {
+        return records.stream().mapToLong(BufferBudget::sizeOf).sum();
+    }
+
+    List<Delivery> newDeliveries(ProducerTurn turn) {
+        return records.stream()
+                .map(
+                        each ->
+                                new Delivery(
+                                        each.timestampMs().orElseThrow(),
+                                        (int) BufferBudget.sizeOf(each),
+                                        turn))
+                .toList();
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.produce;
+
+import io.taffrail.client.ProducerStats;
+import io.taffrail.client.RecordMetadata;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.LogLimit;
+import io.taffrail.model.LogError;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+
+/**
+ * Accounts of a producer's finished records. Frees their memory, counts them, and logs those that
+ * failed. Thread-safe.
+ */
+final class Outcomes {
+    private record Kind(String topic, String reason) {}
+
+    private record Drops(LogLimit limit, TaffrailException last) {}
+
+    private final BufferBudget budget;
+    private final LongSupplier nanoTime;
+    private final boolean logs;
+    private final Map<Kind, Drops> drops = new LinkedHashMap<>();
+
+    private long sent;
+    private long failedInBatches;
+    private long failedOutside;
+    private Optional<TaffrailException> lastFailure = Optional.empty();
+    private boolean lastBatchFailed;
+    private boolean closed;
+
+    Outcomes(BufferBudget budget, LongSupplier nanoTime, boolean logs) {
+        this.budget = budget;
+        this.nanoTime = nanoTime;
+        this.logs = logs;
+    }
+
+    synchronized void stored(int records, int bytes) {
+        budget.giveBack(bytes);
+        sent += records;
+        lastBatchFailed = false;
+    }
+
+    synchronized void failed(String topic, int records, int bytes, TaffrailException why) {
+        budget.giveBack(bytes);
+        failedInBatches += records;
+        lastBatchFailed = true;
+        report(topic, records, why);
+    }
+
+    /** Called for records that failed before they entered a batch. Returns their result. */
+    synchronized CompletableFuture<RecordMetadata> refused(
+            String topic, int records, int bytes, TaffrailException why) {
+        budget.giveBack(bytes);
+        failedOutside += records;
+        report(topic, records, why);
+        return CompletableFuture.failedFuture(why);
+    }
+
+    synchronized boolean hasLastBatchFailed() {
+        return lastBatchFailed;
+    }
+
+    private void report(String topic, int records, TaffrailException why) {
+        if (why.is(LogError.OFFSET_MISMATCH)) {
+            return; // an ordinary answer to a conditional append
+        }
+        lastFailure = Optional.of(why);
+        Kind kind = new Kind(topic, why.reason().map(LogError::name).orElse(why.code()));
+        LogLimit limit = drops.containsKey(kind) ? drops.get(kind).limit() : new LogLimit();
+        drops.put(kind, new Drops(limit, why));
+        log(kind, closed ? records : limit.add(records, nanoTime.getAsLong()), why);
+    }
+
+    /** Logs the failures that were held back for long enough. Called periodically. */
+    synchronized void tick() {
+        long now = nanoTime.getAsLong();
+        drops.forEach((kind, each) -> log(kind, each.limit().add(0, now), each.last()));
+        drops.values().removeIf(each -> each.limit().isIdle(now));
+    }
+
+    /** Logs all failures that were held back, and later ones at once. */
+    synchronized void close() {
+        closed = true;
+        drops.forEach((kind, each) -> log(kind, each.limit().takeRest(), each.last()));
+    }
+
+    private void log(Kind kind, long records, TaffrailException last) {
+        if (logs && records > 0) {
+            HealthLog.LOG.warn(
+                    "dropped {} records of topic {} ({}): {}",
+                    records,
+                    kind.topic(),
+                    kind.reason(),
+                    last.getMessage());
+        }
+    }
+
+    /**
+     * Returns the statistics.
+     *
+     * @param accepted number of records that have entered a batch or wait for their topic
+     */
+    synchronized ProducerStats stats(
+            boolean isUsable, Optional<TaffrailException> present, long accepted) {
+        return new ProducerStats(
+                isUsable && present.isEmpty(),
+                present.or(() -> lastFailure).map(Throwable::getMessage).orElse(null),
+                sent,
+                failedInBatches + failedOutside,
+                Math.max(0, accepted - sent - failedInBatches),
+                budget.usedBytes());
+    }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.produce;
+
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.model.batch.RecordHeader;
+
+/** Copier of records that wait outside a batch, so that the application can reuse its arrays. */
+public final class RecordCopy {
+    private RecordCopy() {}
+
+    /** Returns a record that shares no memory with this one, and has a timestamp. */
+    public static ProducerRecord of(ProducerRecord record, long nowMs) {
+        ProducerRecord copy =
+                ProducerRecord.of(record.topic(), copy(record.key()), copy(record.value()))
+                        .withTimestampMs(record.timestampMs().orElse(nowMs));
+        if (!record.headers().isEmpty()) {
+            copy = copy.withHeaders(record.headers().stream().map(RecordCopy::copy).toList());
+        }
+        return record.partition().isPresent()
+                ? copy.withPartition(record.partition().getAsInt())
+                : copy;
+    }
+
+    private static byte[] copy(byte[] bytes) {
+        return bytes == null ? null : bytes.clone();
+    }
+
+    private static RecordHeader copy(RecordHeader header) {
+        byte[] value = new byte[header.value().remaining()];
+        header.value().get(value);
+        return header.hasValue() ? RecordHeader.of(header.key(), value) : header;
+    }
+}
