@@ -4,12 +4,14 @@ package io.taffrail.conformance;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Consumer;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.Credentials;
+import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
@@ -23,6 +25,7 @@ import io.taffrail.model.batch.Compression;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -30,6 +33,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -45,14 +49,18 @@ final class JavaAdapter {
     private final Map<String, JavaMember> members = new ConcurrentHashMap<>();
     private final Map<String, TransactionalProducer> writers = new ConcurrentHashMap<>();
 
+    private final JavaLog log = new JavaLog();
+
     private JavaAdapter() {}
 
     public static void main(String[] args) {
         System.setOut(System.err);
         JavaAdapter adapter = new JavaAdapter();
+        adapter.log.attach();
         new BufferedReader(new InputStreamReader(System.in, UTF_8))
                 .lines()
                 .map(Json::parse)
+                .takeWhile(command -> !command.get("op").asText().equals("exit"))
                 .forEach(
                         command -> {
                             if (command.has("member")) {
@@ -75,7 +83,7 @@ final class JavaAdapter {
         REPLIES.println(reply.set("id", command.get("id")).toString());
     }
 
-    private static ObjectNode failure(Exception thrown) {
+    private static ObjectNode failure(Throwable thrown) {
         if (thrown instanceof TaffrailException e) {
             String reason = e.reason().map(Enum::name).orElse(e.code());
             return Json.of(
@@ -85,6 +93,8 @@ final class JavaAdapter {
                             reason,
                             "maybeStored",
                             e.maybeStored(),
+                            "metadata",
+                            e.metadata(),
                             "message",
                             e.getMessage()));
         }
@@ -92,12 +102,34 @@ final class JavaAdapter {
     }
 
     private ObjectNode carryOut(JsonNode command) throws Exception {
-        Connected connected = clients.get(command.get("client").asText());
+        Connected connected = clients.get(command.path("client").asText());
+        Optional<Duration> timeout =
+                Optional.ofNullable(command.get("timeoutMs"))
+                        .map(ms -> Duration.ofMillis(ms.asLong()));
         switch (command.get("op").asText()) {
             case "connect" -> clients.put(command.get("client").asText(), connect(command));
-            case "close" -> connected.client().close();
+            case "close" ->
+                    timeout.ifPresentOrElse(connected.client()::close, connected.client()::close);
+            case "flush" ->
+                    timeout.ifPresentOrElse(
+                            connected.producer()::flush, connected.producer()::flush);
             case "send" -> {
-                return send(connected.producer(), command);
+                return JavaTraces.contextOf(command.path("traceparent").asText())
+                        .wrap(() -> send(connected.producer(), command))
+                        .call();
+            }
+            case "append" -> {
+                return append(connected.producer(), command);
+            }
+            case "stats" -> {
+                return new ObjectMapper()
+                        .valueToTree(
+                                command.has("member")
+                                        ? members.get(command.get("member").asText()).stats()
+                                        : connected.producer().stats());
+            }
+            case "log" -> {
+                return Json.of("lines", log.take());
             }
             case "transact" -> transact(connected.client(), command);
             case "read" -> {
@@ -109,22 +141,36 @@ final class JavaAdapter {
         return Json.of();
     }
 
+    private static Credentials credentials(JsonNode options) {
+        Function<String, Optional<String>> text =
+                name -> Optional.ofNullable(options.path(name).textValue());
+        Function<String, Optional<Path>> file = name -> text.apply(name).map(Path::of);
+        return new Credentials(
+                file.apply("tlsCa"),
+                file.apply("tlsCert"),
+                file.apply("tlsKey"),
+                file.apply("tokenFile"),
+                Optional.empty(),
+                file.apply("tokenFrom").map(path -> () -> Files.readString(path)),
+                text.apply("tlsCaPem"),
+                text.apply("tlsCertPem"),
+                text.apply("tlsKeyPem"));
+    }
+
     private static Connected connect(JsonNode command) {
         JsonNode options = command.get("options");
-        Function<String, Optional<Path>> file =
-                name -> Optional.ofNullable(options.path(name).textValue()).map(Path::of);
+        if (options.has("traced")) {
+            JavaTraces.setUp();
+        }
         ClientSettings settings =
                 ClientSettings.of(command.get("bootstrap").asText())
                         .withConnectTimeout(
                                 Duration.ofMillis(options.path("connectTimeoutMs").asInt(10_000)))
                         .withRequestTimeout(
                                 Duration.ofMillis(options.path("requestTimeoutMs").asInt(30_000)))
-                        .withCredentials(
-                                new Credentials(
-                                        file.apply("tlsCa"),
-                                        file.apply("tlsCert"),
-                                        file.apply("tlsKey"),
-                                        file.apply("tokenFile")));
+                        .withClientId(options.path("clientId").asText("taffrail-java"))
+                        .withWaitForBroker(options.path("waitForBroker").asBoolean(true))
+                        .withCredentials(credentials(options));
         ProducerSettings usual = ProducerSettings.defaults();
         ProducerSettings producing =
                 usual.withCompression(
@@ -132,6 +178,9 @@ final class JavaAdapter {
                                         options.path("compression")
                                                 .asText("none")
                                                 .toUpperCase(Locale.ROOT)))
+                        .withLinger(
+                                Duration.ofMillis(
+                                        options.path("lingerMs").asLong(usual.linger().toMillis())))
                         .withBatchBytes(options.path("batchBytes").asInt(usual.batchBytes()))
                         .withMaxBufferedBytes(
                                 options.path("bufferBytes").asInt(usual.maxBufferedBytes()))
@@ -141,7 +190,9 @@ final class JavaAdapter {
                                                 .asLong(usual.deliveryTimeout().toMillis())));
         TaffrailClient client = TaffrailClient.connect(settings);
         try {
-            TaffrailClient.await(client.admin().listTopics()); // the Java client connects lazily
+            if (settings.waitForBroker()) { // the Java client connects lazily
+                TaffrailClient.await(client.admin().listTopics());
+            }
         } catch (TaffrailException e) {
             client.close();
             throw e;
@@ -151,13 +202,29 @@ final class JavaAdapter {
 
     private static ObjectNode send(Producer producer, JsonNode command)
             throws InterruptedException {
-        List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+        List<CompletableFuture<ObjectNode>> sent = new ArrayList<>();
+        byte[] shared = command.at("/records/0/text").asText().getBytes(UTF_8);
         for (JsonNode json : command.get("records")) {
-            sent.add(producer.send(toRecord(command.get("topic").asText(), json)));
+            ProducerRecord record = toRecord(command.get("topic").asText(), json);
+            if (command.has("overlapping")) {
+                System.arraycopy(record.value(), 0, shared, 0, shared.length);
+                record = ProducerRecord.of(record.topic(), record.key(), shared);
+            }
+            long startNanos = System.nanoTime();
+            CompletableFuture<ObjectNode> result =
+                    producer.send(record).handle(JavaAdapter::result);
+            sent.add(
+                    command.has("callbacks")
+                            ? result.thenApply(
+                                    done ->
+                                            done.put(
+                                                    "afterMs",
+                                                    (System.nanoTime() - startNanos) / 1_000_000))
+                            : result);
             TimeUnit.MILLISECONDS.sleep(command.path("pauseMs").asInt());
         }
         return command.path("wait").asBoolean(true)
-                ? Json.of("results", sent.stream().map(JavaAdapter::result).toList())
+                ? Json.of("results", sent.stream().map(CompletableFuture::join).toList())
                 : Json.of();
     }
 
@@ -190,17 +257,30 @@ final class JavaAdapter {
         }
     }
 
-    private static ObjectNode result(CompletableFuture<RecordMetadata> sent) {
-        try {
-            RecordMetadata stored = TaffrailClient.await(sent);
-            return Json.of(
-                    "partition",
-                    stored.partition().partition(),
-                    "offset",
-                    stored.offset().orElse(-1));
-        } catch (TaffrailException e) {
-            return failure(e);
-        }
+    private static ObjectNode result(RecordMetadata stored, Throwable thrown) {
+        return thrown != null
+                ? failure(thrown)
+                : Json.of(
+                        "partition",
+                        stored.partition().partition(),
+                        "offset",
+                        stored.offset().orElse(-1));
+    }
+
+    private static ObjectNode append(Producer producer, JsonNode command) {
+        String topic = command.get("topic").asText();
+        JsonNode expected = command.path("expectedOffset");
+        return producer.append(
+                        PartitionRef.of(topic, command.path("partition").asInt()),
+                        command.get("records")
+                                .valueStream()
+                                .map(json -> toRecord(topic, json))
+                                .toList(),
+                        expected.isNumber()
+                                ? OptionalLong.of(expected.asLong())
+                                : OptionalLong.empty())
+                .handle(JavaAdapter::result)
+                .join();
     }
 
     private static ProducerRecord toRecord(String topic, JsonNode json) {
