@@ -140,13 +140,10 @@ class ConsumerTest(ConsumerCase):
         consumer.process_batches(handle, max_wait=0)
         self.assert_leaves_at(0)
 
-    def test_a_start_beyond_the_end_is_logged(self):
-        consumer = self.consume(on_assigned=lambda partitions: dict.fromkeys(partitions, 100))
-        with self.assertLogs("taffrail") as logs, consumer:
-            for _ in range(1_000):
-                if consumer.poll(1, 0.05) or "ends before" in str(logs.output):
-                    break
-        self.assertIn("ends before offset 100", str(logs.output))
+    def test_a_start_beyond_the_end_is_an_error_and_commits_nothing(self):
+        consumer = self.consume(on_assigned=lambda partitions: dict.fromkeys(partitions, 4))
+        self.assertRaisesRegex(taffrail.TaffrailError, "OFFSET_OUT_OF_RANGE", consumer.poll, 1, 60)
+        self.assert_leaves_at(0)
 
     def test_a_pool_that_reads_ahead_is_logged(self):
         consumer = self.consume()

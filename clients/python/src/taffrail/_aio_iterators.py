@@ -110,7 +110,7 @@ class Records(_Iterator):
 
     async def __anext__(self) -> Record:
         if chunk := self._chunk:
-            chunk.done += 1
+            chunk.done = chunk.given
             if not chunk.interrupted and time.monotonic() < self._slice_end:
                 for record in self._records:
                     chunk.given += 1

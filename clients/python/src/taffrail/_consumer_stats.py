@@ -1,19 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 """Health, counters and lag of a consumer."""
 
-import contextlib
 import time
 from typing import TypedDict
 
-from taffrail._errors import TaffrailError
 from taffrail._partition import Partition
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, start_thread
-from taffrail.v1 import log_service_pb2 as log
-from taffrail.v1.log_service_pb2_grpc import LogServiceStub
 
 _REFRESH_SECONDS = 5
-_MAX_QUERIES = 10_000
 
 
 class PartitionStats(TypedDict):
@@ -92,8 +87,7 @@ class Monitor:
 
     def _keep_refreshing(self) -> None:
         while not self._subscription.over.is_set():
-            with contextlib.suppress(TaffrailError):  # the stream reports an outage
-                self._refresh()
+            self._refresh()
             self._subscription.over.wait(_REFRESH_SECONDS)
 
     def _refresh(self) -> None:
@@ -102,16 +96,10 @@ class Monitor:
         with subscription.lock:
             partitions = subscription.inbox.partitions.values()
             quiet = [each for each in partitions if now - each.high_watermark_time > 1]
-        quiet = sorted(quiet, key=lambda each: each.high_watermark_time)[:_MAX_QUERIES]
-        if not quiet or not subscription.is_live():
+        if not subscription.is_live():
             return
-        request = log.ListOffsetsRequest()
-        for each in quiet:
-            request.queries.add(topic=each.key[0], partition=each.key[1], anchor=log.ANCHOR_LATEST)
-        call = subscription.connection.call
-        results = call(LogServiceStub, "ListOffsets", request, timeout=_REFRESH_SECONDS).results
+        ends = subscription.find_ends(quiet)
         with subscription.lock:
-            for each, result in zip(quiet, results, strict=True):
+            for each, end in zip(quiet, ends, strict=True):
                 if each.high_watermark_time < now:
-                    end = result.position.offset if result.HasField("position") else None
                     each.high_watermark, each.high_watermark_time = end, now

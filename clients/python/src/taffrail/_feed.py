@@ -9,16 +9,16 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import chain
 from typing import Any, TypeVar
 
-from taffrail import _checks
 from taffrail._activity import Activity
 from taffrail._backlog import TURN_SECONDS
 from taffrail._calls import Call, Work
 from taffrail._consumer_stats import Monitor
 from taffrail._inbox import Event
 from taffrail._outage import LOG
-from taffrail._partition import Chunk, Partition, TopicPartition
+from taffrail._partition import Chunk, Partition
 from taffrail._policy import RetryLater
 from taffrail._records import Record
+from taffrail._starts import start_at
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, Steps, run, start_thread
 from taffrail.v1.log_service_pb2 import ANCHOR_LATEST
@@ -78,9 +78,12 @@ class Feed:
                     "another loop is using this consumer. End that first, "
                     "or work on several records at once with process(handler, concurrency=)"
                 )
-            self._loop = loop = self.enter()
             self._inbox.backlog.demand = 0
             self._return_polled(is_done=True)
+            if any(each.busy for each in self._inbox.partitions.values()):
+                self._fail()  # Ctrl-C has hit a list on its way, so going on would skip records
+                raise self.subscription.closed()
+            self._loop = loop = self.enter()
             return loop
 
     def enter(self) -> Activity:
@@ -282,7 +285,8 @@ class Feed:
                 elif call.error is not None:
                     raise call.error
                 elif event == "on_assigned" and call.result is not None:
-                    self._start_at(call.result, {each.key: each for each in partitions})
+                    unchecked = yield from start_at(self.subscription, partitions, call.result)
+                    self._postpone(unchecked, 1)
         except BaseException as error:
             if event == "on_assigned":
                 self._postpone(partitions, 0)
@@ -297,20 +301,6 @@ class Feed:
     def _postpone(self, partitions: list[Partition], seconds: float) -> None:
         with self._lock:
             self._inbox.postpone(partitions, time.monotonic() + seconds)
-
-    def _start_at(self, starts: object, assigned: Mapping[TopicPartition, Partition]) -> None:
-        if not isinstance(starts, Mapping):
-            raise TypeError(f"on_assigned must return a dict or None, not {type(starts).__name__}")
-        for key, offset in starts.items():
-            self.subscription.refuse_with_transactions("seek")
-            if key not in assigned:
-                raise ValueError(f"on_assigned has returned {key!r}, but got {list(assigned)}")
-            _checks.integer("offset", offset)
-        with self._lock:
-            for key, offset in starts.items():
-                partition = assigned[key]
-                if not (partition.lost or partition.revoked or offset == partition.taken.offset):
-                    self._inbox.seek(partition, offset)
 
     # The end
 
@@ -336,7 +326,7 @@ class Feed:
         if self._is_unreachable():
             return
         is_reentered = self.subscription.is_reentered()
-        with self._lock:
+        with self._lock, self._whole():
             if not is_reentered:
                 self._finish_chunk()
             if self.is_concurrent:  # a second Ctrl-C has ended the wait for the handlers

@@ -308,14 +308,11 @@ class Inbox:
         """Takes the current chunk back, queues its rest, and returns how many records are done."""
         self._extend_span(self.current)
         self._note_given()
-        chunk, self.current = self.current, None
-        if chunk is None:
+        if (chunk := self.current) is None:
             return 0
         partition, done = chunk.partition, chunk.done
         if not chunk.is_void():
             reached = partition.given = partition.taken = chunk.position(done)
-            if done < len(chunk.records) and not partition.revoked:
-                self.backlog.put_back(chunk.part(done, len(chunk.records)))
             # A gap has no output, so it needs no transaction unless one has records before it.
             is_free = self.transactional and not chunk.records and partition not in self._spans
             if not self.auto_commit and not is_free:
@@ -323,6 +320,10 @@ class Inbox:
             elif done or not chunk.records:
                 partition.processed = reached
                 self._send(api.ConsumeRequest(commits=[partition.at(reached)]))
+        self.current = None  # only now, so that closing after Ctrl-C repeats the commit
+        if chunk.is_wanted():
+            if done < len(chunk.records):
+                self.backlog.put_back(chunk.part(done, len(chunk.records)))
             self._balance([partition])
         self._release_if_free(partition)
         return done

@@ -19,7 +19,10 @@ from taffrail._waiting import Process, Signal, Steps, in_thread, start_thread
 from taffrail.v1 import group_service_pb2 as api
 from taffrail.v1 import log_service_pb2 as log
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
+from taffrail.v1.log_service_pb2_grpc import LogServiceStub
 
+_MAX_QUERIES = 10_000
+_QUERY_SECONDS = 5
 _LEAVE_SECONDS = 10
 _MIN_LEAVE_SECONDS = 0.5  # for the last commits, after handlers have used up a time limit
 
@@ -112,6 +115,24 @@ class Subscription:
                 self.is_live()
                 wait = self.changed.wait()
             yield wait
+
+    def find_ends(self, partitions: Sequence[Partition]) -> list[int | None]:
+        """Returns the offsets up to which partitions are readable, or None if unknown. Blocks."""
+        ends: list[int | None] = []
+        for first in range(0, len(partitions), _MAX_QUERIES):
+            request = log.ListOffsetsRequest()
+            for topic, number in (each.key for each in partitions[first : first + _MAX_QUERIES]):
+                request.queries.add(topic=topic, partition=number, anchor=log.ANCHOR_LATEST)
+            try:
+                found = self.connection.call(
+                    LogServiceStub, "ListOffsets", request, timeout=_QUERY_SECONDS
+                )
+            except TaffrailError as error:  # the stream reports an outage
+                self.last_error = str(error)
+                return [None] * len(partitions)
+            for each in found.results:
+                ends.append(each.position.offset if each.HasField("position") else None)
+        return ends
 
     def closed(self) -> TaffrailError:
         kind = "consumer" if self.group else "reader"
