@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"runtime"
 	"slices"
 	"sync"
@@ -189,4 +190,27 @@ func TestMembersThatComeAndGoKeepTheOrderOfKeysAndSkipNothing(t *testing.T) {
 		}
 		<-progress
 	}
+}
+
+func TestAFailedListIsRepeatedWithoutARevokedPartition(t *testing.T) {
+	client, topic := withTopic(t)
+	must(0, client.AddPartitions(t.Context(), topic, 2))
+	other := must(Connect(t.Context(), os.Getenv("TAFFRAIL_TEST_NODE")))
+	defer other.Close(context.Background())
+	must(other.Append(t.Context(), topic, 1, Record{}, Record{}, Record{}))
+	join := sync.OnceFunc(func() { go other.Consume(t.Context(), topic, topic, accept) })
+	var revoked []TopicPartition
+	consumer := client.NewConsumer([]string{topic}, topic, OnRevoked(func(_ context.Context, names []TopicPartition) error {
+		revoked = names
+		return nil
+	}))
+	must(0, consumer.ProcessBatches(t.Context(), BatchOptions{6, time.Hour}, func(_ context.Context, records []Record) error {
+		if join(); revoked == nil {
+			expectEqual(t, len(records), 6)
+			return RetryLater(10 * time.Millisecond)
+		}
+		expectEqual(t, len(records), 3)
+		expectEqual(t, records[0].Partition, 1-revoked[0].Partition)
+		return ErrStop
+	}))
 }
