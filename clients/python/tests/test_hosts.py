@@ -69,6 +69,21 @@ class HostsTest(unittest.TestCase):
         """)
         self.assertEqual(b"gggggx", self.stored())
 
+    def test_with_gevent_a_child_of_an_open_client_is_refused(self) -> None:
+        ended = self.run_program("""
+            from gevent import monkey; monkey.patch_all()
+            import os, taffrail
+            with taffrail.connect(NODE) as client:
+                if os.fork() == 0:
+                    try: taffrail.connect(NODE)
+                    except RuntimeError as error: print(error, flush=True)
+                    os._exit(0)
+                os.wait()
+                client.send(TOPIC, "p")
+        """)
+        self.assertIn("connect only in the children", ended.stdout)
+        self.assertEqual(b"p", self.stored())
+
     def test_records_carry_their_spans_unless_they_have_a_context(self) -> None:
         self.run_program("""
             import sys, taffrail

@@ -162,6 +162,10 @@ class Connection:
                 self._channels.discard(channel)
             channel.close()
 
+    def is_inherited(self) -> bool:
+        """Returns whether this is a child of fork(). With gevent, threads survive a fork."""
+        return self.forks != Process.forks
+
     def require_open(self) -> None:
         Process.require(self.forks)
         if self._closed.is_set():

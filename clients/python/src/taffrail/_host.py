@@ -13,21 +13,28 @@ from taffrail._waiting import Process, run
 
 EXIT_SECONDS = 10.0
 _senders: set[weakref.ref[Sender]] = set()  # a sender's threads keep it alive
+_with_gevent: set[int] = set()  # this process and its ancestors, by their counts of forks
 
 
 def cooperate_with_gevent() -> None:
     """Moves gRPC's waits out of gevent's loop, where they would block all greenlets."""
     monkey = sys.modules.get("gevent.monkey")
     if monkey and monkey.is_module_patched("threading"):
-        _init_gevent(Process.forks)
+        inherited = [each for each in _live_senders() if each.connection.is_inherited()]
+        if any(each.connection.forks in _with_gevent and not each.has_ended for each in inherited):
+            raise RuntimeError(
+                "with gevent, gRPC cannot fork while a client is open: "
+                "close the parent's client before fork(), or connect only in the children"
+            )
+        if Process.forks not in _with_gevent:
+            from grpc.experimental import gevent
+
+            _with_gevent.add(Process.forks)
+            gevent.init_gevent()
 
 
-@functools.cache
-def _init_gevent(forks: int) -> None:
-    """Runs once in each process."""
-    from grpc.experimental import gevent
-
-    gevent.init_gevent()
+def _live_senders() -> list[Sender]:
+    return [sender for reference in _senders.copy() if (sender := reference())]
 
 
 def flush_at_exit(sender: Sender) -> None:
@@ -49,9 +56,8 @@ def _watch_child(forks: int) -> None:
 def _flush_all() -> None:
     """Leaves a client open unless its time is up, because later exit handlers may still send."""
     deadline = time.monotonic() + EXIT_SECONDS
-    for reference in _senders.copy():
-        sender = reference()
-        if sender and sender.connection.forks == Process.forks:
+    for sender in _live_senders():
+        if not sender.connection.is_inherited():
             producer, is_settled = Producer(sender), False
             sender.is_exiting = True
             try:

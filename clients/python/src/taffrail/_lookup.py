@@ -52,7 +52,7 @@ class Lookup:
 
     def _run(self) -> None:
         failures = 0
-        while not self._stopped.is_set():
+        while not self._stopped.is_set() and not self._connection.is_inherited():
             with self._lock:
                 names = list(self._intake.held)
                 if not names and not self.needs_probe():

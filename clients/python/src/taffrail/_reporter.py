@@ -11,7 +11,7 @@ from taffrail._entries import Batch, OnDelivery
 from taffrail._errors import TaffrailError
 from taffrail._outage import LOG
 from taffrail._records import Stored
-from taffrail._waiting import Signal, block, start_thread
+from taffrail._waiting import Process, Signal, block, start_thread
 
 
 def deliver(callback: OnDelivery, stored: Stored | None, error: TaffrailError | None) -> None:
@@ -40,6 +40,7 @@ class Reporter:
         self._warnings: deque[str] = deque(maxlen=10_000)
         self._work = Signal()
         self._stopping = False
+        self._forks = Process.forks
         self._thread: int | None = None
 
     def start(self) -> None:
@@ -73,7 +74,7 @@ class Reporter:
 
     def _run(self) -> None:
         self._thread = threading.get_ident()
-        while True:
+        while self._forks == Process.forks:  # with gevent, this thread survives a fork
             wait, stopping = self._work.wait(), self._stopping
             self.log_warnings()
             if self._batches:

@@ -127,7 +127,10 @@ class Sender:
         try:
             tick = 0.0
             while not self.is_stopping and not (self._is_abandoned and self._is_empty()):
-                self._turn(self._gather(tick))
+                since = self._gather(tick)
+                if self.connection.is_inherited():
+                    return
+                self._turn(since)
                 if (now := time.monotonic()) >= tick:
                     tick = now + _TICK_SECONDS
                     self._tick(now)
@@ -135,7 +138,8 @@ class Sender:
             error = TaffrailError(f"the producer failed: {bug!r}", "ABORTED")
             self.reporter.warn(error.message)
         finally:
-            self._end(error)
+            if not self.connection.is_inherited():
+                self._end(error)
 
     def _is_empty(self) -> bool:
         with self._lock:

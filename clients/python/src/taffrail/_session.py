@@ -15,7 +15,7 @@ from taffrail._producer import Producer
 from taffrail._sender import Sender
 from taffrail._settings import Addresses, Options, Settings, Start, start_position
 from taffrail._transactions import Writer
-from taffrail._waiting import Process, Steps, in_thread, result_of, run, within
+from taffrail._waiting import Steps, in_thread, result_of, run, within
 from taffrail.v1 import admin_service_pb2 as admin
 from taffrail.v1 import group_service_pb2 as groups
 from taffrail.v1.admin_service_pb2_grpc import AdminServiceStub
@@ -63,7 +63,7 @@ class Session:
 
     def close(self, timeout: float | None) -> Steps[None]:
         deadline = _checks.deadline(timeout)
-        if Process.forks != self.connection.forks:
+        if self.connection.is_inherited():
             return
         try:
             yield from self.members.close(deadline)  # first, because handlers may still send

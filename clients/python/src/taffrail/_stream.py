@@ -44,7 +44,7 @@ class Stream:
 
     def run(self) -> None:
         failures = 0
-        while not self._stopped.is_set():
+        while not self._stopped.is_set() and not self._connection.is_inherited():
             with self._lock:
                 wait = None if self._outbox.active else self.work.wait()
             if wait:
@@ -92,7 +92,7 @@ class Stream:
     def _requests(self, stream: grpc.Channel) -> Iterator[log.ProduceRequest]:
         while True:
             with self._lock:
-                if self._stream is not stream:
+                if self._stream is not stream or self._connection.is_inherited():
                     return
                 work, due = self._outbox.take(time.monotonic())
                 wait = None if work else self.work.wait(due - time.monotonic())
