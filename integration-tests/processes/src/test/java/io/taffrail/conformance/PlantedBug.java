@@ -12,10 +12,10 @@ import java.nio.file.Path;
 enum PlantedBug {
     REUSED_SEQUENCE("_outbox.py", "if oldest.maybe_stored:", "if False:"),
     COMMIT_BEFORE_PROCESSING(
-            "_client.py",
+            "_consumer.py",
             "yield record\n                    chunk.done += 1",
             "chunk.done += 1\n                    yield record"),
-    CRC32_AS_THE_HASH("_outbox.py", "murmur2(key)", "__import__('zlib').crc32(key)"),
+    CRC32_AS_THE_HASH("_outbox.py", "(hashed & 0x7FFFFFFF)", "__import__('zlib').crc32(entry.key)"),
     MISSING_OWNED("_inbox.py", "request.open.membership.owned.extend(", "list(");
 
     private final String file;
