@@ -23,7 +23,8 @@ import picocli.CommandLine.Option;
  *
  * <p>A program in {@code benchmarks/clients} gets a library, "produce" or "consume", an address, a
  * topic, the size of a value and the number of records. After a fifth of them and at their end, it
- * prints its seconds, its CPU seconds and its resident bytes.
+ * prints its seconds, its CPU seconds and its resident bytes. Python's also has "produce-new-keys",
+ * in which no key repeats.
  */
 @Command(
         name = "bench.sh clients",
@@ -36,6 +37,7 @@ public final class ClientSpeed implements Callable<Integer> {
 
     private static final int PARTITIONS = 6;
     private static final int MEMORY_RECORDS = 10_000_000;
+    private static final List<String> MODES = List.of("produce", "consume");
 
     /** Languages. Their numbers of small records take a few seconds. */
     enum Language {
@@ -110,13 +112,12 @@ public final class ClientSpeed implements Callable<Integer> {
             System.out.println(
                     memory
                             ? "| language | workload | MB after 2 million records | after 10 million |"
-                            : "| language | workload | library | records/s | CPU µs/record | taffrail's rate / this one's |");
+                            : "| language | workload | library | records/s | CPU µs/record | taffrail's rate / this one's | taffrail's CPU / this one's |");
             for (Language language : languages) {
                 if (memory) {
                     watchMemory(language);
                 } else {
-                    compare(language, 100, language.records);
-                    compare(language, 1_000, language.records / 4);
+                    compareAll(language);
                 }
             }
         }
@@ -125,7 +126,7 @@ public final class ClientSpeed implements Callable<Integer> {
     }
 
     private void watchMemory(Language language) throws Exception {
-        run(language, "taffrail", 100, MEMORY_RECORDS)
+        run(language, "taffrail", MODES, 100, MEMORY_RECORDS)
                 .forEach(
                         (mode, result) ->
                                 System.out.printf(
@@ -137,18 +138,29 @@ public final class ClientSpeed implements Callable<Integer> {
                                         result.lastMb()));
     }
 
+    private void compareAll(Language language) throws Exception {
+        compare(language, language.libraries(), MODES, 100, language.records);
+        if (language == Language.PYTHON) { // where the hash of a key is a large part of the cost
+            List<String> libraries = List.of("taffrail", "taffrail-aio", "confluent-kafka");
+            compare(language, libraries, List.of("produce-new-keys"), 100, language.records);
+        }
+        compare(language, language.libraries(), MODES, 1_000, language.records / 4);
+    }
+
     /** Runs the libraries in turn. A ratio is the median of those of the rounds. */
-    private void compare(Language language, int size, int records) throws Exception {
+    private void compare(
+            Language language, List<String> libraries, List<String> modes, int size, int records)
+            throws Exception {
         Map<String, List<Map<String, Result>>> results = new LinkedHashMap<>();
         for (int round = 0; round <= rounds; round++) {
-            for (String library : language.libraries()) {
-                Map<String, Result> result = run(language, library, size, records);
+            for (String library : libraries) {
+                Map<String, Result> result = run(language, library, modes, size, records);
                 if (round > 0) {
                     results.computeIfAbsent(library, none -> new ArrayList<>()).add(result);
                 }
             }
         }
-        for (String mode : List.of("produce", "consume")) {
+        for (String mode : modes) {
             List<Result> ours =
                     results.get("taffrail").stream().map(round -> round.get(mode)).toList();
             results.forEach(
@@ -161,20 +173,28 @@ public final class ClientSpeed implements Callable<Integer> {
     }
 
     private void print(String title, List<Result> results, List<Result> ours) {
+        System.out.printf(
+                Locale.ROOT,
+                "%s | %,.0f | %.2f | %s | %s |%n",
+                title,
+                median(results, Result::recordsPerSecond),
+                median(results, Result::cpuMicros),
+                ratio(ours, results, Result::recordsPerSecond),
+                ratio(ours, results, Result::cpuMicros));
+    }
+
+    private String ratio(List<Result> ours, List<Result> theirs, ToDoubleFunction<Result> figure) {
         double[] ratios =
                 IntStream.range(0, rounds)
                         .mapToDouble(
                                 i ->
-                                        ours.get(i).recordsPerSecond()
-                                                / results.get(i).recordsPerSecond())
+                                        figure.applyAsDouble(ours.get(i))
+                                                / figure.applyAsDouble(theirs.get(i)))
                         .sorted()
                         .toArray();
-        System.out.printf(
+        return String.format(
                 Locale.ROOT,
-                "%s | %,.0f | %.2f | %.2f (%.2f to %.2f) |%n",
-                title,
-                median(results, Result::recordsPerSecond),
-                median(results, Result::cpuMicros),
+                "%.2f (%.2f to %.2f)",
                 ratios[rounds / 2],
                 ratios[0],
                 ratios[rounds - 1]);
@@ -184,13 +204,14 @@ public final class ClientSpeed implements Callable<Integer> {
         return results.stream().mapToDouble(figure).sorted().toArray()[results.size() / 2];
     }
 
-    /** Fills a new topic with default settings, and reads it in a new group. */
-    private Map<String, Result> run(Language language, String library, int size, int records)
+    /** Fills a new topic with default settings, and perhaps reads it in a new group. */
+    private Map<String, Result> run(
+            Language language, String library, List<String> modes, int size, int records)
             throws Exception {
         Bench bench = library.startsWith("taffrail") ? taffrail : kafka;
         String topic = bench.topic(Load.KEYED.withPartitions(PARTITIONS));
         Map<String, Result> results = new LinkedHashMap<>();
-        for (String mode : List.of("produce", "consume")) {
+        for (String mode : modes) {
             String command =
                     "%s %s %s %s %s %d %d"
                             .formatted(
