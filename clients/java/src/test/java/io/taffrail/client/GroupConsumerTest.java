@@ -145,6 +145,19 @@ class GroupConsumerTest {
     }
 
     @Test
+    void aWakeupEndsOnlyOneCollectingPoll() {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 30);
+        GroupConsumer consumer = consumer(manual());
+        assertThat(consumer.poll(10, LONG)).hasSize(10);
+
+        consumer.wakeup();
+
+        assertThat(consumer.poll(100, Duration.ofDays(1))).isNotEmpty();
+        assertThat(consumer.poll(10, LONG)).hasSize(10);
+    }
+
+    @Test
     void sharesPartitionsWithANewMember() {
         cluster.createTopic("t", 2);
         GroupConsumer first = consumer(GroupConsumerSettings.defaults().withListener(listener));

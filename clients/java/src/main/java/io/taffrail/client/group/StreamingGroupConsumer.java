@@ -204,6 +204,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             records.addAll(more);
             bytes += RecordBytes.of(more);
         }
+        if (records.size() < maxRecords && woken) {
+            woken = false; // else it would also end all later lists of a backlog
+        }
         Set<PartitionRef> lost = membership.newlyLost();
         records.removeIf(record -> lost.contains(record.partitionRef()));
         return records;
