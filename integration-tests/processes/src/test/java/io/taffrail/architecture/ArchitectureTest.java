@@ -207,6 +207,29 @@ class ArchitectureTest {
                     .because("it depends on all of them, so each such use is a cycle");
 
     @ArchTest
+    static final ArchRule THE_CLIENT_RUNS_WITHOUT_JUNIT =
+            noClasses()
+                    .that()
+                    .resideInAPackage("io.taffrail.client..")
+                    .and()
+                    .resideOutsideOfPackage("io.taffrail.client.testing")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage("org.junit..", "io.taffrail.client.testing");
+
+    @ArchTest
+    static final ArchRule THE_DECISIONS_OF_A_PROCESSOR_ARE_PURE =
+            noClasses()
+                    .that()
+                    .haveNameMatching(
+                            ".*client\\.process\\.(\\w*Schedule|KeyOrder|FailurePolicy).*")
+                    .should()
+                    .dependOnClassesThat(
+                            resideInAPackage("java.util.concurrent..")
+                                    .or(resideInAPackage("io.taffrail.client.connection"))
+                                    .or(belongToAnyOf(System.class, Thread.class)));
+
+    @ArchTest
     static final ArchRule GENERATED_TYPES_STAY_OUT_OF_THE_CLIENTS_INTERFACE =
             noMethods()
                     .that()

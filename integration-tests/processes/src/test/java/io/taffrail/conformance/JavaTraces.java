@@ -10,6 +10,8 @@ import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.ContextPropagators;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
+import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
+import io.opentelemetry.sdk.trace.export.SpanExporter;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.RecordTraces;
@@ -18,7 +20,11 @@ import java.util.List;
 
 /** OpenTelemetry of the {@link JavaAdapter}. */
 final class JavaTraces implements OpenTelemetry {
-    private final TracerProvider tracers = SdkTracerProvider.builder().build();
+    /** Without a processor, the SDK would create no spans. */
+    private final TracerProvider tracers =
+            SdkTracerProvider.builder()
+                    .addSpanProcessor(SimpleSpanProcessor.create(SpanExporter.noop()))
+                    .build();
 
     static synchronized void setUp() {
         if (!GlobalOpenTelemetry.isSet()) {
