@@ -145,6 +145,17 @@ class ConsumerTest(ConsumerCase):
         self.assertRaisesRegex(taffrail.TaffrailError, "OFFSET_OUT_OF_RANGE", consumer.poll, 1, 60)
         self.assert_leaves_at(0)
 
+    def test_a_seek_may_reach_the_end_but_not_pass_it(self):
+        def on_assigned(_):
+            with self.assertRaisesRegex(taffrail.TaffrailError, "OFFSET_OUT_OF_RANGE"):
+                consumer.seek(self.topic, 0, 4)
+            self.assertTrue(consumer.seek(self.topic, 0, 3))
+            self.judge.send(self.topic, "d")
+
+        with self.consume(on_assigned=on_assigned) as consumer:
+            self.assertEqual([b"d"], [each.value for each in consumer.poll(1, 60)])
+        self.assert_leaves_at(3)
+
     def test_a_pool_that_reads_ahead_is_logged(self):
         consumer = self.consume()
         with self.assertLogs("taffrail") as logs, ThreadPoolExecutor() as pool:

@@ -17,6 +17,7 @@ from taffrail._policy import OnFailure, Policy
 from taffrail._producer import Producer
 from taffrail._retries import Retries
 from taffrail._settings import Start, Topics, start_position
+from taffrail._starts import check_seek
 from taffrail._subscription import Subscription
 from taffrail._waiting import Steps
 from taffrail.v1 import group_service_pb2 as groups
@@ -123,7 +124,7 @@ def _milliseconds(name: str, seconds: float) -> int:
 
 
 class Controls:
-    """Methods of a consumer that never wait. Any thread may call them."""
+    """Methods of a consumer that are the same for asyncio. Any thread may call them."""
 
     def __init__(self, feed: Feed, producer: Producer) -> None:
         for name, callback in feed.callbacks.items():
@@ -147,9 +148,16 @@ class Controls:
         return self._change("resume", topic, partition, self._subscription.inbox.resume)
 
     def seek(self, topic: str, partition: int, offset: int) -> bool:
-        """Continues a partition at an offset. The group's committed position never moves back."""
+        """Continues a partition at an offset. The group's committed position never moves back.
+
+        For an offset beyond the last known end, it blocks to ask a broker, at most for 5 s.
+
+        Raises:
+            TaffrailError: OFFSET_OUT_OF_RANGE beyond the end, or UNAVAILABLE without an answer.
+        """
         self._subscription.refuse_with_transactions("seek")
         _checks.integer("offset", offset)
+        check_seek(self._subscription, (topic, partition), offset)
         inbox = self._subscription.inbox
         return self._change("seek", topic, partition, lambda each: inbox.seek(each, offset))
 

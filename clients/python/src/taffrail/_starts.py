@@ -1,13 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Start of partitions at the offsets that on_assigned has returned."""
+"""Start of partitions at the offsets that on_assigned or `seek` names."""
 
 from collections.abc import Mapping, Sequence
 
 from taffrail import _checks
 from taffrail._errors import TaffrailError
-from taffrail._partition import Partition
+from taffrail._partition import Partition, TopicPartition
 from taffrail._subscription import Subscription
-from taffrail._waiting import Steps, in_thread, result_of
+from taffrail._waiting import Process, Steps, in_thread, result_of
 
 
 def start_at(
@@ -28,16 +28,35 @@ def start_at(
             unchecked.append(partition)
             del starts[partition]
         elif starts[partition] > end:
-            message = (
-                f"on_assigned has returned offset {starts[partition]}, but {partition} ends at "
-                f"{end}. Check whether that offset is from another cluster or a deleted topic"
-            )
-            raise TaffrailError(message, "OUT_OF_RANGE", "OFFSET_OUT_OF_RANGE")
+            raise _beyond_end(partition, starts[partition], end)
     with subscription.lock:
         for partition, offset in starts.items():
             if not (partition.lost or partition.revoked or offset == partition.taken.offset):
                 subscription.inbox.seek(partition, offset)
     return unchecked
+
+
+def check_seek(subscription: Subscription, key: TopicPartition, offset: int) -> None:
+    """Refuses an offset beyond the log's end. Blocks only if it is beyond the known end."""
+    Process.require(subscription.connection.forks)
+    partition = subscription.inbox.partitions.get(key)
+    if partition is None or partition.revoked or subscription.over.is_set():
+        return
+    if offset <= max(partition.received.offset, partition.high_watermark or 0):
+        return
+    (end,) = subscription.find_ends([partition])
+    if end is None:
+        raise TaffrailError(f"cannot check whether {partition} has offset {offset}", "UNAVAILABLE")
+    if offset > end:
+        raise _beyond_end(partition, offset, end)
+
+
+def _beyond_end(partition: Partition, offset: int, end: int) -> TaffrailError:
+    message = (
+        f"cannot continue at offset {offset}, because {partition} ends at {end}. "
+        "Check whether that offset is from another cluster or a deleted topic"
+    )
+    return TaffrailError(message, "OUT_OF_RANGE", "OFFSET_OUT_OF_RANGE")
 
 
 def _parse(assigned: Sequence[Partition], result: object) -> dict[Partition, int]:
