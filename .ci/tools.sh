@@ -50,6 +50,7 @@ install_tools() {
     upgrade) install_package git git ;;
     clients)
       install_languages
+      install_package pg_ctlcluster postgresql
       install_package git git
       ;;
     tools)
@@ -66,7 +67,6 @@ install_tools() {
       install_package jq jq
       install_package kcat kcat
       install_package openssl openssl
-      install_package pg_ctlcluster postgresql
       ;;
   esac
 }

@@ -9,6 +9,7 @@ import io.taffrail.manual.Page;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.Command;
 import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Postgres;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.Taffrail;
 import io.taffrail.node.polyglot.Python;

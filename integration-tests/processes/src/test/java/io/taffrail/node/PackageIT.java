@@ -10,8 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -30,26 +28,8 @@ class PackageIT {
 
     @BeforeAll
     static void unpack() throws IOException {
-        Path parent = Files.createDirectory(folder.resolve("a folder"));
-        Path archive = archive().orElse(null);
-        if (archive == null) {
-            throw Prerequisites.missing("dist/target contains no package: mvn package builds it");
-        }
-        Command.of("tar", "-xzf", archive).in(parent).run().requireDone();
-        try (Stream<Path> unpacked = Files.list(parent)) {
-            home = unpacked.findFirst().orElseThrow();
-        }
+        home = Distribution.unpack(Files.createDirectory(folder.resolve("a folder")));
         writeProgram("mvn", "echo 'Maven was called' >&2; exit 1");
-    }
-
-    private static Optional<Path> archive() throws IOException {
-        Path target = ROOT.resolve("dist/target");
-        if (!Files.isDirectory(target)) {
-            return Optional.empty();
-        }
-        try (Stream<Path> files = Files.list(target)) {
-            return files.filter(file -> file.toString().endsWith(".tar.gz")).findFirst();
-        }
     }
 
     private static void writeProgram(String name, String script) throws IOException {

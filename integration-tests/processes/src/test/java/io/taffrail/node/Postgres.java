@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.gateway;
+package io.taffrail.node;
 
 import io.taffrail.model.HostPort;
-import io.taffrail.node.Command;
 import io.taffrail.testsupport.FreePorts;
 import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
@@ -10,17 +9,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
+import java.util.List;
 import java.util.stream.Stream;
 
 /** PostgreSQL from Debian's package, on loopback and with logical replication. */
-record Postgres(Path programs, Path data, HostPort address) implements AutoCloseable {
+public record Postgres(Path programs, Path data, HostPort address) implements AutoCloseable {
     private static final Path VERSIONS = Path.of("/usr/lib/postgresql");
 
     /**
      * Starts a server in a folder whose parent all users can enter. Skips the test if it is not
      * installed.
      */
-    static Postgres start(Path folder) throws IOException {
+    public static Postgres start(Path folder) throws IOException {
         if (!Files.isDirectory(VERSIONS)) {
             throw Prerequisites.missing("PostgreSQL is not installed");
         }
@@ -32,32 +32,59 @@ record Postgres(Path programs, Path data, HostPort address) implements AutoClose
                             folder.resolve("data"),
                             FreePorts.next());
             server.run("initdb", "--no-sync", "--auth=trust", "--username=postgres", server.data);
-            server.run(
-                    "pg_ctl",
-                    "start",
-                    "--wait",
-                    "-D",
-                    server.data,
-                    "-l",
-                    folder.resolve("log"),
-                    "-o",
-                    "-h %s -p %d -k %s -c wal_level=logical"
-                            .formatted(server.address.host(), server.address.port(), folder));
+            server.launch();
             return server;
         }
     }
 
-    void execute(String sql) throws IOException {
-        run("psql", "-h", address.host(), "-p", address.port(), "-U", "postgres", "-c", sql);
+    /** Starts the server with its data, and waits until it is ready. */
+    public void launch() throws IOException {
+        Path folder = data.getParent();
+        run(
+                "pg_ctl",
+                "start",
+                "--wait",
+                "-D",
+                data,
+                "-l",
+                folder.resolve("log"),
+                "-o",
+                "-h %s -p %d -k %s -c wal_level=logical"
+                        .formatted(address.host(), address.port(), folder));
+    }
+
+    public void crash() throws IOException {
+        run("pg_ctl", "stop", "--mode=immediate", "-D", data);
+    }
+
+    public void execute(String sql) throws IOException {
+        var unused = query(sql);
+    }
+
+    /** Returns one line for each row. */
+    public List<String> query(String sql) throws IOException {
+        return run(
+                        "psql",
+                        "-XAt",
+                        "-h",
+                        address.host(),
+                        "-p",
+                        address.port(),
+                        "-U",
+                        "postgres",
+                        "-c",
+                        sql)
+                .lines()
+                .toList();
     }
 
     /** Runs one of its programs, which refuse to run as root. */
-    private void run(String program, Object... arguments) throws IOException {
+    private String run(String program, Object... arguments) throws IOException {
         Stream<Object> user =
                 System.getProperty("user.name").equals("root")
                         ? Stream.of("runuser", "-u", "postgres", "--")
                         : Stream.of();
-        Command.of(
+        return Command.of(
                         "env",
                         Stream.of(user, Stream.of(programs.resolve(program)), Stream.of(arguments))
                                 .flatMap(words -> words)
@@ -69,6 +96,8 @@ record Postgres(Path programs, Path data, HostPort address) implements AutoClose
 
     @Override
     public void close() throws IOException {
-        run("pg_ctl", "stop", "--mode=immediate", "-D", data);
+        if (Files.exists(data.resolve("postmaster.pid"))) {
+            crash();
+        }
     }
 }

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node;
+
+import io.taffrail.testsupport.Prerequisites;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Archive that the module {@code dist} has built. */
+public final class Distribution {
+    private static final Path TARGET = Path.of("../../dist/target").toAbsolutePath().normalize();
+
+    private Distribution() {}
+
+    /** Unpacks it in an empty folder, and returns its top folder. */
+    public static Path unpack(Path parent) throws IOException {
+        Path archive = archive().orElse(null);
+        if (archive == null) {
+            throw Prerequisites.missing("dist/target contains no package: mvn package builds it");
+        }
+        Command.of("tar", "-xzf", archive).in(parent).run().requireDone();
+        try (Stream<Path> unpacked = Files.list(parent)) {
+            return unpacked.findFirst().orElseThrow();
+        }
+    }
+
+    private static Optional<Path> archive() throws IOException {
+        if (!Files.isDirectory(TARGET)) {
+            return Optional.empty();
+        }
+        try (Stream<Path> files = Files.list(TARGET)) {
+            return files.filter(file -> file.toString().endsWith(".tar.gz")).findFirst();
+        }
+    }
+}
