@@ -34,6 +34,7 @@ final class Offer {
             List.of(
                     "io.taffrail.client",
                     "io.taffrail.client.admin",
+                    "io.taffrail.client.testing",
                     "io.taffrail.logstore",
                     "io.taffrail.logstore.files",
                     "io.taffrail.logstore.inspect");

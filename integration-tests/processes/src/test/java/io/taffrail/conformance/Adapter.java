@@ -2,6 +2,7 @@
 package io.taffrail.conformance;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -19,18 +20,20 @@ import java.util.concurrent.TimeUnit;
 
 /** Process that carries out commands with one client package. Thread-safe. */
 final class Adapter implements AutoCloseable {
-    /** File for the stderr of all adapters, because cases provoke errors on purpose. */
-    private static final Path ERRORS = Path.of("target/surefire-reports/adapters-output.txt");
+    /** Folder for the stderr of all adapters, because cases provoke errors on purpose. */
+    private static final Path ERRORS = Path.of("target/surefire-reports/adapters");
 
+    private final Path errors;
     private final Process process;
     private final Writer commands;
     private final Map<Integer, CompletableFuture<JsonNode>> replies = new ConcurrentHashMap<>();
     private final Map<String, List<JsonNode>> events = new ConcurrentHashMap<>();
     private int lastId;
 
-    Adapter(ProcessBuilder program) throws IOException {
-        Files.createDirectories(ERRORS.getParent());
-        process = program.redirectError(ProcessBuilder.Redirect.appendTo(ERRORS.toFile())).start();
+    Adapter(String name, ProcessBuilder program) throws IOException {
+        Files.createDirectories(ERRORS);
+        errors = Files.createTempFile(ERRORS, name + "-", ".log");
+        process = program.redirectError(errors.toFile()).start();
         commands = process.outputWriter(UTF_8);
         Thread reader = new Thread(this::read, "adapter-" + process.pid());
         reader.setDaemon(true);
@@ -73,6 +76,23 @@ final class Adapter implements AutoCloseable {
 
     List<JsonNode> events(String member) {
         return events.computeIfAbsent(member, none -> new CopyOnWriteArrayList<>());
+    }
+
+    /** Returns the messages that the package has logged since the last call. */
+    List<String> takeLog() {
+        return start("log", Json.of())
+                .join()
+                .path("lines")
+                .valueStream()
+                .map(JsonNode::asText)
+                .toList();
+    }
+
+    /** Lets the program end, and returns its stderr. */
+    String exit() throws IOException, InterruptedException {
+        var unused = start("exit", Json.of());
+        assertThat(process.waitFor(90, TimeUnit.SECONDS)).as("the program ends").isTrue();
+        return Files.readString(errors);
     }
 
     /** Kills the process. */

@@ -44,7 +44,10 @@ class ConformanceIT {
                     DamageCases.class,
                     ConnectionCases.class,
                     ProducerCases.class,
+                    OutageCases.class,
                     ConsumerCases.class,
+                    HandlerCases.class,
+                    SinkCases.class,
                     TransactionCases.class,
                     ClusterCases.class);
 
@@ -199,6 +202,7 @@ class ConformanceIT {
                     project(toolchain),
                     stage.cluster().bootstrap(),
                     file -> toolchain.example(project(toolchain), file));
+            Readme.runTest(toolchain, project(toolchain));
         } finally {
             stage.clear();
         }

@@ -10,9 +10,11 @@ import io.taffrail.cluster.ClusterNode;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.security.SecuredNode;
 import io.taffrail.testsupport.FreePorts;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -85,6 +87,53 @@ record ConnectionCases(Run run) {
     }
 
     @Case
+    void certificatesComeFromMemory() throws Exception {
+        SecuredNode node = run.stage().secured();
+        node.createTopics(run.name());
+        Credentials files = node.administrator();
+
+        run.connectTo(
+                        node.process().api().toString(),
+                        "tlsCaPem",
+                        text(files.tlsCa()),
+                        "tlsCertPem",
+                        text(files.tlsCert()),
+                        "tlsKeyPem",
+                        text(files.tlsKey()))
+                .send(Client.texts(List.of("secret")));
+
+        assertThat(judgeOf(node).values(run.name(), 0)).containsExactly("secret");
+    }
+
+    @Case
+    void aTokenFunctionIsAskedAgainAfterAnExpiryAndAFailure() throws Exception {
+        SecuredNode node = run.stage().secured();
+        node.createTopics(run.name());
+        node.allow("token:%s write topic:%1$s".formatted(run.name()));
+        Credentials files = node.token(run.name());
+        String token = text(files.tokenFile()).strip();
+        Client client =
+                run.connectTo(
+                        node.process().api().toString(),
+                        "tlsCa",
+                        name(files.tlsCa()),
+                        "tokenFrom",
+                        name(files.tokenFile()));
+        List<String> values = Run.numbered("v", 100);
+        var sending = client.start("send", "records", Client.texts(values), "pauseMs", 40);
+
+        node.token(run.name(), Instant.now().minusSeconds(1));
+        TimeUnit.SECONDS.sleep(2); // the length of each fault: longer than a connection
+        Files.delete(files.tokenFile().orElseThrow());
+        TimeUnit.SECONDS.sleep(2);
+        node.token(run.name());
+
+        Client.succeeded(sending);
+        assertThat(judgeOf(node).values(run.name(), 0)).isEqualTo(values);
+        assertThat(run.log()).doesNotContain(token);
+    }
+
+    @Case
     void deniedAccessFailsAtOnce() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());
@@ -133,6 +182,10 @@ record ConnectionCases(Run run) {
                 name(files.tlsCa()),
                 "tokenFile",
                 name(files.tokenFile()));
+    }
+
+    private static String text(Optional<Path> file) throws IOException {
+        return Files.readString(file.orElseThrow());
     }
 
     private static String name(Optional<Path> file) {

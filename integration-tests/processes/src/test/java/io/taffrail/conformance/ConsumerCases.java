@@ -14,18 +14,6 @@ import java.util.stream.Stream;
 
 /** Cases about members that commit only what they have processed. */
 record ConsumerCases(Run run) {
-    private void append(int partition, String... values) {
-        run.judge().append(run.name(), partition, List.of(values));
-    }
-
-    private void append(int partition, int count) {
-        run.judge().append(run.name(), partition, Run.numbered("v", count));
-    }
-
-    private List<Long> committed() throws Exception {
-        return run.judge().committed(run.name());
-    }
-
     /**
      * Waits until the members have processed the whole log, and checks that each record came once.
      */
@@ -40,8 +28,8 @@ record ConsumerCases(Run run) {
     @Case(finds = PlantedBug.MISSING_OWNED)
     void aReconnectionRepeatsNothing() throws Exception {
         Member member = run.begin(1).join("rejoinTimeoutMs", 60_000);
-        append(0, "a", "hold", "b");
-        append(0, 20);
+        run.append(0, "a", "hold", "b");
+        run.append(0, 20);
         member.awaitHeld();
         String address = run.judge().group(run.name()).getMembers(0).getAddress();
 
@@ -59,8 +47,8 @@ record ConsumerCases(Run run) {
         Client client = run.begin(2);
         Member first = client.join("handlerMs", 5);
         for (int partition : List.of(0, 1)) {
-            append(partition, "hold");
-            append(partition, 100);
+            run.append(partition, "hold");
+            run.append(partition, 100);
         }
         first.awaitHeld();
 
@@ -69,8 +57,8 @@ record ConsumerCases(Run run) {
         second.await("it has joined", () -> run.judge().group(run.name()).getMembersCount() == 2);
         first.release();
         run.judge().awaitStable(run.name(), 2);
-        append(0, 100);
-        append(1, 100);
+        run.append(0, 100);
+        run.append(1, 100);
         second.awaitDone(5);
         first.stop();
 
@@ -80,20 +68,20 @@ record ConsumerCases(Run run) {
     @Case(finds = PlantedBug.COMMIT_BEFORE_PROCESSING)
     void aHandlerThatThrowsLeavesItsRecordToTheNextMember() throws Exception {
         Client client = run.begin(1);
-        append(0, "a", "b", "poison", "c");
+        run.append(0, "a", "b", "poison", "c");
 
         Member member = client.join();
 
         assertThat(member.failure()).isEqualTo("HANDLER");
         assertThat(member.offsets(0)).containsExactly(0L, 1L);
-        assertThat(committed()).containsExactly(2L);
+        assertThat(run.committed()).containsExactly(2L);
         assertThat(run.judge().group(run.name()).getMembersList()).isEmpty();
     }
 
     @Case
     void aResetMovesARunningMember() throws Exception {
         Member member = run.begin(1).join();
-        append(0, 20);
+        run.append(0, 20);
         member.awaitDone(20);
 
         run.judge().reset(run.name(), run.name(), 15);
@@ -101,14 +89,14 @@ record ConsumerCases(Run run) {
         member.awaitDone(25);
         member.stop();
         assertThat(member.offsets(0).subList(19, 25)).containsExactly(19L, 15L, 16L, 17L, 18L, 19L);
-        assertThat(committed()).containsExactly(20L);
+        assertThat(run.committed()).containsExactly(20L);
     }
 
     @Case
     void aGroupThatRetentionHasOvertakenContinuesAtTheOldestRecord() throws Exception {
         Client client = run.begin(1);
-        append(0, 30);
-        append(0, 20);
+        run.append(0, 30);
+        run.append(0, 20);
         run.judge().reset(run.name(), run.name(), 3);
         run.judge().deleteBefore(run.name(), 35);
 
@@ -121,13 +109,13 @@ record ConsumerCases(Run run) {
     @Case
     void aPausedPartitionLetsTheOthersPassAndASeekRepeatsRecords() throws Exception {
         Member member = run.begin(2).join();
-        append(0, 1);
-        append(1, 1);
+        run.append(0, 1);
+        run.append(1, 1);
         member.awaitDone(2);
 
         member.control("pause", 0, 0);
         run.judge().append(run.name(), 0, Run.numbered("x".repeat(10_000), 150));
-        append(1, 50);
+        run.append(1, 50);
         member.awaitDone(52);
         member.control("seek", 1, 48);
         member.awaitDone(55);
@@ -143,15 +131,15 @@ record ConsumerCases(Run run) {
     @Case
     void aManualCommitIsStoredWhenItReturnsAndNothingElseIs() throws Exception {
         Member member = run.begin(1).join("manual", true);
-        append(0, "a", "commit", "b");
+        run.append(0, "a", "commit", "b");
         member.awaitDone(2);
-        assertThat(committed()).containsExactly(2L);
+        assertThat(run.committed()).containsExactly(2L);
 
         run.judge().append(run.name(), 0, Run.numbered("x".repeat(10_000), 150));
         member.awaitDone(153);
         member.stop();
 
-        assertThat(committed()).containsExactly(2L);
+        assertThat(run.committed()).containsExactly(2L);
     }
 
     @Case
@@ -163,7 +151,7 @@ record ConsumerCases(Run run) {
                 List.of(
                         List.of("own", new byte[] {'h'}),
                         List.of("taffrail-error", new byte[] {'o'}));
-        append(0, "a", "flaky");
+        run.append(0, "a", "flaky");
         client.send(
                 List.of(
                         Json.of(
@@ -175,7 +163,7 @@ record ConsumerCases(Run run) {
                                 headers,
                                 "timestampMs",
                                 77)));
-        append(0, "b");
+        run.append(0, "b");
 
         Member member =
                 client.join("retry", Json.of("attempts", 3, "backoffMs", 10, "deadLetter", dead));
@@ -185,7 +173,7 @@ record ConsumerCases(Run run) {
         assertThat(member.events("failed"))
                 .map(record -> record.get("offset").asInt())
                 .containsExactly(1, 2, 2, 2);
-        assertThat(committed()).containsExactly(4L);
+        assertThat(run.committed()).containsExactly(4L);
         assertThat(run.judge().values(dead, 0)).containsExactly("poison");
         ConsumedRecord letter = run.judge().records(dead, 0).get(0);
         List<String> found =
@@ -212,7 +200,7 @@ record ConsumerCases(Run run) {
     void thePositionWaitsForTheDeadLetter() throws Exception {
         String dead = run.name() + ".dead";
         Client client = run.begin(1);
-        append(0, "a", "poison", "b");
+        run.append(0, "a", "poison", "b");
         ObjectNode retry = Json.of("attempts", 1, "backoffMs", 10, "deadLetter", dead);
 
         Member early = client.join("retry", retry);
@@ -223,7 +211,7 @@ record ConsumerCases(Run run) {
         Deadline.await(
                 "the dead letter is refused",
                 () -> client.join("retry", retry).failure().equals("BATCH_TOO_LARGE"));
-        assertThat(committed()).containsExactly(1L);
+        assertThat(run.committed()).containsExactly(1L);
 
         Member skipping = client.join("retry", Json.of("attempts", 1, "backoffMs", 10));
         skipping.awaitDone(1);

@@ -33,6 +33,6 @@ record Library(
     Adapter start() throws IOException {
         ProcessBuilder program = new ProcessBuilder(command);
         program.environment().putAll(environment);
-        return new Adapter(program);
+        return new Adapter(name, program);
     }
 }

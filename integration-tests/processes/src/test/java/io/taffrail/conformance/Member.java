@@ -53,6 +53,23 @@ final class Member {
         await(count + " records are done", () -> done().size() >= count);
     }
 
+    void awaitEvents(String kind, int count) throws Exception {
+        await(count + " events '" + kind + "'", () -> events(kind).size() >= count);
+    }
+
+    JsonNode stats() {
+        return client.call("stats", "member", name);
+    }
+
+    /** Commits the record of the first partition that the handler got at this offset. */
+    void commitGiven(long offset) {
+        client.call("commit", "member", name, "given", true, "partition", 0, "offset", offset);
+    }
+
+    boolean hasEnded() {
+        return end.isDone();
+    }
+
     void awaitHeld() throws Exception {
         await("the handler has the record 'hold'", () -> !events("held").isEmpty());
     }

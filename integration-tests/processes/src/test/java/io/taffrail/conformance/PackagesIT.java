@@ -25,8 +25,12 @@ class PackagesIT {
     @ParameterizedTest
     @EnumSource
     void passesItsLintersAndTests(Toolchain toolchain, NodeProcess node) throws IOException {
+        String home = Toolchain.distribution(folder).toString();
         for (Command check : toolchain.checks(folder)) {
-            check.with("TAFFRAIL_TEST_NODE", node.api().toString()).run().requireDone();
+            check.with("TAFFRAIL_TEST_NODE", node.api().toString())
+                    .with("TAFFRAIL", home)
+                    .run()
+                    .requireDone();
         }
     }
 

@@ -178,7 +178,43 @@ record ProducerCases(Run run) {
         assertThat(stored()).containsExactly("new");
     }
 
-    @Case(notInJava = true)
+    /** The first records wait for the description of the topic, and later ones for the buffer. */
+    @Case
+    void recordsThatWaitKeepTheirOrderAndTheirBytes() throws Exception {
+        List<String> values = IntStream.range(0, 400).mapToObj("%0100d"::formatted).toList();
+        Client client = run.begin(1, "batchBytes", 2_048, "bufferBytes", 8_192);
+
+        client.call("send", "records", Client.texts(values), "overlapping", true);
+
+        assertThat(stored()).isEqualTo(values);
+    }
+
+    @Case
+    void aRecordCarriesTheTraceOfItsSender() throws Exception {
+        String trace = "00-" + "1f".repeat(16) + "-";
+        String parent = trace + "2e".repeat(8) + "-01";
+        run.judge().create(run.name(), 1);
+        try (Adapter program = run.library().start()) {
+            Client client = new Client(program, "traced", run.name());
+            client.call(
+                    "connect",
+                    "bootstrap",
+                    run.stage().cluster().bootstrap(),
+                    "options",
+                    Json.of("traced", true));
+
+            client.call("send", "records", Client.texts(List.of("v")), "traceparent", parent);
+        }
+
+        assertThat(run.judge().records(run.name(), 0).get(0).getHeadersList())
+                .map(header -> header.getKey() + "=" + header.getValue().toStringUtf8())
+                .singleElement()
+                .asString()
+                .matches("traceparent=" + trace + "[0-9a-f]{16}-01")
+                .doesNotContain(parent);
+    }
+
+    @Case
     void aConditionalAppendIsAtomicAndSurvivesALostAnswer() throws Exception {
         Client client = run.begin(1);
         client.call("append", "records", Client.texts(List.of("a", "b")), "expectedOffset", 0);

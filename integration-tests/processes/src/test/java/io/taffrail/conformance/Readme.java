@@ -22,9 +22,10 @@ final class Readme {
     static void runExamples(
             Toolchain toolchain, Path project, String bootstrap, Function<Path, Command> runner)
             throws IOException {
+        Page.Block test = test(toolchain);
         List<Page.Block> blocks =
                 toolchain.readme().blocks().stream()
-                        .filter(block -> !block.language().equals("sh"))
+                        .filter(block -> !block.language().equals("sh") && !block.equals(test))
                         .toList();
         assertThat(blocks).isNotEmpty();
         for (int i = 0; i < blocks.size(); i++) {
@@ -42,6 +43,30 @@ final class Readme {
             runner.apply(file).in(project).printingTo(output).run().requireDone();
             assertThat(output).as("output of line %d", example.line()).hasContent(expected);
         }
+    }
+
+    /** Runs the example of an application's test, which starts a node of its own. */
+    static void runTest(Toolchain toolchain, Path project) throws IOException {
+        Path file =
+                Files.createDirectories(project.resolve("tests"))
+                        .resolve("orders_test." + toolchain.extension());
+        Files.writeString(file, test(toolchain).code());
+        toolchain
+                .test(project, file)
+                .in(project)
+                .with("TAFFRAIL", Toolchain.distribution(project).toString())
+                .run()
+                .requireDone();
+    }
+
+    private static Page.Block test(Toolchain toolchain) throws IOException {
+        int heading =
+                Files.readAllLines(toolchain.source().resolve("README.md")).indexOf("## Tests");
+        assertThat(heading).as("line of the heading 'Tests'").isPositive();
+        return toolchain.readme().blocks().stream()
+                .filter(block -> block.line() > heading)
+                .findFirst()
+                .orElseThrow();
     }
 
     private static String aroundTransaction(Toolchain toolchain, String example)

@@ -18,6 +18,7 @@ final class Run {
     private final Library library;
     private final Adapter adapter;
     private final List<Client> clients = new CopyOnWriteArrayList<>();
+    private final StringBuilder log = new StringBuilder();
 
     Run(Round round, Library library, Adapter adapter) {
         this.round = round;
@@ -72,6 +73,39 @@ final class Run {
                 .reasonOf("connect", "bootstrap", bootstrap, "options", Json.of(options));
     }
 
+    /** Appends one batch to the run's topic. */
+    void append(int partition, String... values) {
+        judge().append(name(), partition, List.of(values));
+    }
+
+    void append(int partition, int count) {
+        judge().append(name(), partition, numbered("v", count));
+    }
+
+    List<Long> committed() throws Exception {
+        return judge().committed(name());
+    }
+
+    void awaitCommitted(Long... offsets) throws Exception {
+        Deadline.await(
+                "the group is at " + List.of(offsets), () -> committed().equals(List.of(offsets)));
+    }
+
+    /** Returns all that the package has logged in this run. */
+    String log() {
+        adapter.takeLog().forEach(line -> log.append(line).append('\n'));
+        return log.toString();
+    }
+
+    void awaitLogged(String phrase) throws Exception {
+        Deadline.await("the log says '" + phrase + "'", () -> log().contains(phrase));
+    }
+
+    /** Returns the limits of a batch or a poll. */
+    static JsonNode lists(int maxRecords, int maxWaitMs) {
+        return Json.of("maxRecords", maxRecords, "maxWaitMs", maxWaitMs);
+    }
+
     List<Client> clients() {
         return clients;
     }
@@ -91,6 +125,7 @@ final class Run {
                     });
             assertThat(left.get()).as("left after close").isEmpty();
         }
+        System.out.print(log()); // which also keeps it from the next run
     }
 
     /** Returns "prefix0", "prefix1" and so on. */

@@ -69,6 +69,12 @@ final class Stage implements AutoCloseable {
         cluster.nodes().forEach(node -> cluster.links().cut(node.id(), Links.CLIENTS));
     }
 
+    /** Ends the connections of clients, and leaves new ones unanswered. */
+    void cutOffClients() {
+        cluster.nodes().forEach(node -> cluster.links().cutBoth(node.id(), Links.CLIENTS));
+        cluster.nodes().forEach(ClusterNode::resetClients);
+    }
+
     /** Breaks all connections of clients, and loses the answers that were held back. */
     void breakConnections() {
         cluster.nodes().forEach(ClusterNode::resetClients);

@@ -3,13 +3,16 @@ package io.taffrail.conformance;
 
 import io.taffrail.manual.Page;
 import io.taffrail.node.Command;
+import io.taffrail.node.Distribution;
 import io.taffrail.node.polyglot.Python;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Tools of a language with a client package. Where they or their registry are missing, the methods
@@ -32,7 +35,12 @@ enum Toolchain {
             Path packages = project.resolve("packages");
             return List.of(
                     python("python", packages, "threads"),
-                    python("python-aio", packages, "asyncio"));
+                    python("python-aio", besideLowest(packages), "asyncio"));
+        }
+
+        /** Returns a search path that has the lowest versions that the package allows. */
+        private String besideLowest(Path packages) throws IOException {
+            return packages + File.pathSeparator + Python.lowestVersions();
         }
 
         private void pip(Path project, String command, Object... more) throws IOException {
@@ -54,6 +62,12 @@ enum Toolchain {
         }
 
         @Override
+        Command test(Path project, Path file) {
+            return Python.tool(project, "pytest", file)
+                    .with("PYTHONPATH", project.resolve("packages").toString());
+        }
+
+        @Override
         List<Command> checks(Path folder) throws IOException {
             Python.ready();
             String config = "--config=" + source().resolve("pyproject.toml");
@@ -65,6 +79,7 @@ enum Toolchain {
                             "--no-cache",
                             config,
                             ".",
+                            EXAMPLES,
                             ADAPTERS,
                             BENCHMARKS),
                     Python.tool(
@@ -77,11 +92,14 @@ enum Toolchain {
                             "src",
                             "tests",
                             "examples",
+                            EXAMPLES,
                             ADAPTERS,
                             BENCHMARKS),
                     Python.tool(source(), "mypy", "--cache-dir", Python.cache(), "src", "examples"),
                     Python.tool(source(), "unittest", "discover", "tests")
-                            .with("PYTHONPATH", source().resolve("src").toString()));
+                            .with("PYTHONPATH", source().resolve("src").toString()),
+                    Python.tool(source(), "unittest", "discover", "tests")
+                            .with("PYTHONPATH", besideLowest(source().resolve("src"))));
         }
     },
     GO("go", "go") {
@@ -97,7 +115,7 @@ enum Toolchain {
             return List.of(
                     new Library(
                             "go",
-                            List.of("none", "gzip", "snappy", "zstd"),
+                            Library.ALL_CODECS,
                             command,
                             Map.of("GORACE", "halt_on_error=1")));
         }
@@ -105,6 +123,11 @@ enum Toolchain {
         @Override
         Command example(Path project, Path file) {
             return Command.of("go", "run", "-race", file); // the libraries are compiled that way
+        }
+
+        @Override
+        Command test(Path project, Path file) {
+            return Command.of("go", "test", "-race", file);
         }
 
         @Override
@@ -120,12 +143,13 @@ enum Toolchain {
             return List.of(
                     shell(
                             source(),
-                            "diff /dev/null <(gofmt -d . '%s' '%s' 2>&1)"
-                                    .formatted(ADAPTERS, BENCHMARKS)),
+                            "diff /dev/null <(gofmt -d . '%s' '%s' '%s' 2>&1)"
+                                    .formatted(ADAPTERS, BENCHMARKS, EXAMPLES)),
                     Command.of("go", "vet", "-race", "./...").in(source()),
                     Command.of("go", "vet", "-race", adapter).in(source()),
                     Command.of("go", "vet", "-race", names).in(source()),
                     Command.of(staticcheck, "./...").in(source()),
+                    Command.of(staticcheck, ".").in(EXAMPLES.resolve("sink")),
                     Command.of(staticcheck, adapter).in(source()),
                     Command.of(staticcheck, names).in(source()),
                     Command.of("go", "test", "-race", "-count=1", "./...").in(source()));
@@ -140,6 +164,8 @@ enum Toolchain {
             shell(
                             project,
                             "npm install --prefer-offline --no-audit --no-fund "
+                                    + tracers()
+                                    + " "
                                     + copy
                                     + "/taffrail-*.tgz")
                     .run()
@@ -149,14 +175,29 @@ enum Toolchain {
             return List.of(
                     new Library(
                             "node",
-                            List.of("none", "gzip"),
+                            List.of("none", "gzip", "zstd"),
                             List.of("node", adapter.toString()),
                             Map.of()));
+        }
+
+        /** Returns the versions of OpenTelemetry that the package's own tests use. */
+        private String tracers() throws IOException {
+            return Json.parse(Files.readString(source().resolve("package.json")))
+                    .get("devDependencies")
+                    .propertyStream()
+                    .filter(each -> each.getKey().startsWith("@opentelemetry/"))
+                    .map(each -> each.getKey() + "@" + each.getValue().asText())
+                    .collect(Collectors.joining(" "));
         }
 
         @Override
         Command example(Path project, Path file) {
             return Command.of("node", file);
+        }
+
+        @Override
+        Command test(Path project, Path file) {
+            return Command.of("node", "--test", file);
         }
 
         @Override
@@ -166,18 +207,22 @@ enum Toolchain {
             Files.copy(ADAPTERS.resolve("names/names.mjs"), copy.resolve("names.mjs"));
             Files.copy(BENCHMARKS.resolve("bench.mjs"), copy.resolve("bench.mjs"));
             Files.copy(ADAPTERS.resolve("kafka/kafkajs.mjs"), copy.resolve("kafkajs.mjs"));
+            Files.copy(EXAMPLES.resolve("worker/main.mjs"), copy.resolve("worker.mjs"));
             for (String script : List.of("live.js", "charts.js", "records.js")) {
                 Files.copy(
                         ROOT.resolve("console/src/main/resources/io/taffrail/console")
                                 .resolve(script),
                         copy.resolve(script));
             }
-            return List.of(Command.of("npm", "run", "check").in(copy));
+            return List.of(
+                    Command.of("npm", "run", "check").in(copy),
+                    Command.of("npm", "run", "check:hosts").in(copy));
         }
     };
 
     static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
     static final Path CLIENTS = ROOT.resolve("clients");
+    private static final Path EXAMPLES = CLIENTS.resolve("examples");
     private static final Path ADAPTERS = ROOT.resolve("integration-tests/conformance");
     private static final Path BENCHMARKS = ROOT.resolve("integration-tests/benchmarks/clients");
     private static final String STATICCHECK =
@@ -197,6 +242,9 @@ enum Toolchain {
     /** Returns how to run a program in that project. */
     abstract Command example(Path project, Path file);
 
+    /** Returns how to run a file with tests in that project. */
+    abstract Command test(Path project, Path file);
+
     /** Returns the linters, the type checker and the package's own tests. They may use a folder. */
     abstract List<Command> checks(Path folder) throws IOException;
 
@@ -212,7 +260,7 @@ enum Toolchain {
         return Page.read(source().resolve("README.md"));
     }
 
-    static Library python(String name, Path packages, String style) {
+    static Library python(String name, Object packages, String style) {
         List<String> command =
                 List.of(
                         Python.INTERPRETER.toString(),
@@ -221,6 +269,11 @@ enum Toolchain {
                         style);
         return new Library(
                 name, Library.ALL_CODECS, command, Map.of("PYTHONPATH", packages.toString()));
+    }
+
+    /** Returns a distribution for the packages' fixtures, which it unpacks in this folder. */
+    static Path distribution(Path folder) throws IOException {
+        return Distribution.unpack(Files.createTempDirectory(folder, ".distribution"));
     }
 
     static Command shell(Path folder, String script) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node.polyglot;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.taffrail.node.Command;
 import java.io.File;
@@ -88,6 +90,35 @@ public final class Python {
                         requirements)
                 .runToInstall();
         Files.copy(requirements, INSTALLED);
+    }
+
+    /** Returns a folder with the lowest version of each library that the package allows. */
+    public static synchronized Path lowestVersions() throws IOException {
+        List<String> pins =
+                Files.readAllLines(PACKAGE.resolveSibling("pyproject.toml")).stream()
+                        .dropWhile(line -> !line.equals("dependencies = ["))
+                        .skip(1)
+                        .takeWhile(line -> !line.equals("]"))
+                        .filter(line -> line.strip().startsWith("\""))
+                        .map(line -> line.split("\"", -1)[1].replace(">=", "=="))
+                        .toList();
+        assertThat(pins).isNotEmpty().allMatch(pin -> pin.contains("=="));
+        Path folder = HOME.resolve("lowest-" + Integer.toHexString(pins.hashCode()));
+        if (!Files.exists(folder)) {
+            Path unfinished = Files.createTempDirectory(HOME, "lowest");
+            List<Object> words =
+                    new ArrayList<>(
+                            List.of(
+                                    "install",
+                                    "--no-compile",
+                                    "--only-binary=:all:",
+                                    "--target",
+                                    unfinished));
+            words.addAll(pins);
+            tool(HOME, "pip", words.toArray()).runToInstall();
+            Files.move(unfinished, folder);
+        }
+        return folder;
     }
 
     /** Runs the unit tests of all modules {@code test_*.py}, in one process. */
