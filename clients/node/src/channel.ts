@@ -120,8 +120,9 @@ export class Channel {
     return !/^(dns:|unknown)/.test(this.#call?.getPeer() ?? "unknown");
   }
 
-  /** Lets the process end although a stream is open. */
+  /** Lets the process end although a stream is open. Cancels one that would connect later. */
   unref(): void {
+    this.cancelUnlessConnected();
     this.#sockets.forEach((socket) => socket.unref());
   }
 

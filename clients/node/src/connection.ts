@@ -155,7 +155,7 @@ export class Connection {
     if (this.#closed) throw closed();
     const index = this.#current;
     const channel = (reuse && this.#takeSpare(index)) || this.#open(this.#profile.addresses[index] as string);
-    const handshake = setTimeout(() => channel.cancelUnlessConnected(), HANDSHAKE_MS);
+    const handshake = setTimeout(() => channel.cancelUnlessConnected(), HANDSHAKE_MS).unref();
     const forget = onAbort(signal, () => channel.cancel("the call was aborted"));
     this.#channels.add(channel);
     try {

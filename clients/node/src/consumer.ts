@@ -195,11 +195,12 @@ export class Consumer extends Reader {
         "commit could cover unfinished records here: they are committed when their handler returns",
       );
     }
+    const { subscription } = this.#member;
+    if (subscription.seeks.isChecking) await unlessAborted(subscription.sought(), signal);
     // Only the handler knows whether its record is finished.
     const scope = !this.#handler || isInHandler ? "given" : "done";
     const wanted = record ? this.#inbox.commitRecord(record) : this.#inbox.commit(scope);
-    const isStored =
-      wanted !== undefined && (await unlessAborted(this.#member.subscription.stored(wanted), signal));
+    const isStored = wanted !== undefined && (await unlessAborted(subscription.stored(wanted), signal));
     await this.#member.committed();
     if (record) return isStored;
   }
@@ -224,11 +225,16 @@ export class Consumer extends Reader {
     return this.#change("resume", topic, partition, (holding) => this.#inbox.resume(holding));
   }
 
-  /** Continues a partition at an offset. The group's committed position never moves back. */
+  /**
+   * Continues a partition at an offset. The group's committed position never moves back. An offset beyond
+   * the end of the log ends the consumer with OFFSET_OUT_OF_RANGE.
+   */
   seek(topic: string, partition: number, offset: number): boolean {
     check.offset("the offset", offset);
     this.#refuseInTransactions("seek");
-    return this.#change("seek", topic, partition, (holding) => this.#inbox.seek(holding, offset));
+    return this.#change("seek", topic, partition, (holding) =>
+      this.#member.subscription.seeks.seek(holding, offset),
+    );
   }
 
   #change(method: string, topic: string, partition: number, how: (holding: Holding) => void): boolean {

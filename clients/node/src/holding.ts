@@ -43,6 +43,8 @@ export class Holding {
   stored: Position;
   /** Not confirmed yet. */
   seeks = 0;
+  /** Not sent yet, because it may lie beyond the end of the log. */
+  uncheckedSeek?: Position;
   paused = false;
   revoked = false;
   released = false;
@@ -77,7 +79,7 @@ export class Holding {
 
   /** True if the application may begin its records. */
   get isOpen(): boolean {
-    return this.announced && !this.paused && !this.revoked;
+    return this.announced && !this.paused && !this.revoked && !this.uncheckedSeek;
   }
 
   get isUncommitted(): boolean {
@@ -167,6 +169,7 @@ export class Holding {
 
   moveTo(offset: number): void {
     this.invalidate();
+    this.uncheckedSeek = undefined;
     this.rereadsUntil = Math.max(this.rereadsUntil, this.stored.offset, this.processed.offset);
     this.received = this.taken = this.finished = this.processed = { offset };
   }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-import { ATTEMPT_MS, type Connection } from "./connection.js";
-import { Anchor, LogService } from "./generated/taffrail/v1/log_service_pb.js";
+import type { Connection } from "./connection.js";
+import { listEnds, MAX_QUERIES } from "./ends.js";
+import { Isolation } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Holding } from "./holding.js";
 import type { ConsumerStats, PartitionStats } from "./stats.js";
 import type { Subscription } from "./subscription.js";
 
 const REFRESH_MS = 5_000;
-const MAX_QUERIES = 10_000;
 
 /** Source of a consumer's statistics. From its first use, it follows the ends of partitions without responses. */
 export class LagWatch {
@@ -42,21 +42,10 @@ export class LagWatch {
   }
 
   async #refresh(holdings: Holding[]): Promise<void> {
-    const at = { case: "anchor", value: Anchor.LATEST } as const;
-    const queries = holdings.map(({ granted: { topic, partition, topicId } }) => ({
-      topic,
-      partition,
-      topicId,
-      at,
-    }));
-    const response = await this.connection
-      .use(
-        (channel) => channel.unary(LogService.method.listOffsets, { queries }, ATTEMPT_MS),
-        this.subscription.stopped,
-      )
-      .catch(() => undefined); // the lag is then unknown
+    const asking = listEnds(this.connection, holdings, Isolation.READ_COMMITTED, this.subscription.stopped);
+    const results = await asking.catch(() => []); // the lag is then unknown
     holdings.forEach((holding, index) => {
-      const end = response?.results[index]?.position;
+      const end = results[index]?.position;
       if (!holding.hasFreshEnd) holding.highWatermark = end ? Number(end.offset) : null;
     });
   }

@@ -6,6 +6,7 @@ import type { Inbox } from "./inbox.js";
 import type { AssignmentListener } from "./options.js";
 import { DEFAULT_BACKOFF_MS, RetryLater } from "./policy.js";
 import type { PartitionOffset, TopicPartition } from "./records.js";
+import type { Seeks } from "./seeks.js";
 
 /** Caller of the application's callbacks for partitions that come and go. For one call at a time. */
 export class Listener {
@@ -15,6 +16,7 @@ export class Listener {
 
   constructor(
     private readonly inbox: Inbox,
+    private readonly seeks: Seeks,
     private readonly callbacks: AssignmentListener,
     private readonly calls: Calls,
   ) {}
@@ -69,7 +71,7 @@ export class Listener {
       return { holding, offset };
     });
     for (const { holding, offset } of checked)
-      if (!holding.gone && !holding.revoked) this.inbox.seek(holding, offset);
+      if (!holding.gone && !holding.revoked) this.seeks.seek(holding, offset);
   }
 }
 

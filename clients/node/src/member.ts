@@ -41,7 +41,7 @@ export class Member {
     private readonly options: AssignmentListener & { signal?: AbortSignal },
     private readonly registry: Registry,
   ) {
-    this.listener = new Listener(subscription.inbox, options, this.calls);
+    this.listener = new Listener(subscription.inbox, subscription.seeks, options, this.calls);
     subscription.inbox.defersReleases = options.onRevoked !== undefined;
   }
 
@@ -66,14 +66,14 @@ export class Member {
     this.#forgetSignal = onAbort(this.options.signal, () => this.subscription.stop());
   }
 
-  /** Begins a loop or a poll. A loop that the application drives names its generator function. */
-  enter(generator?: (member: Member) => unknown): void {
+  /** Begins a loop or a poll. A loop that the application drives names the function that it calls. */
+  enter(next?: () => unknown): void {
     this.register();
     if (this.#loop)
       throw new WrongUse(
         "another loop or poll is in progress: to work in parallel, use process with concurrency",
       );
-    const driver = generator && (callersOf(generator)[0] ?? "");
+    const driver = next && (callersOf(next)[0] ?? "");
     this.#loop = { driver };
     if (driver && readsAhead(driver) && this.subscription.inbox.autoCommit) {
       this.subscription.warn(

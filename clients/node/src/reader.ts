@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import * as check from "./checks.js";
+import { Iteration } from "./iteration.js";
 import type { Member } from "./member.js";
 import type { Abortable } from "./options.js";
 import type { ConsumedRecord } from "./records.js";
-import { TURN_MS } from "./subscription.js";
 import { unlessAborted } from "./waiting.js";
 
 /** Records for one loop. Leaving the loop closes the reader. */
@@ -17,13 +17,13 @@ export class Reader implements AsyncIterable<ConsumedRecord>, AsyncDisposable {
 
   /** Yields records. Asking for the next one marks the current one as done. */
   [Symbol.asyncIterator](): AsyncGenerator<ConsumedRecord, void> {
-    return records(this.#member);
+    return new Iteration(this.#member).records();
   }
 
   /** Yields lists of one partition's records. Asking for the next marks a list as done. */
   batches(): AsyncGenerator<ConsumedRecord[], void> {
     if (arguments.length > 0) throw new TypeError("batches has no options: use processBatches or poll");
-    return lists(this.#member);
+    return new Iteration(this.#member).lists();
   }
 
   /** Begins before the loop does. Resolves when a member has joined, or a reader knows its start. */
@@ -48,41 +48,5 @@ export class Reader implements AsyncIterable<ConsumedRecord>, AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
-  }
-}
-
-async function* records(member: Member): AsyncGenerator<ConsumedRecord, void> {
-  const { counters } = member.subscription;
-  let wasStopped = false;
-  member.enter(records);
-  try {
-    for (let chunk; (chunk = await member.next());) {
-      const until = performance.now() + TURN_MS;
-      for (const record of chunk.records) {
-        chunk.given++;
-        yield record;
-        chunk.done++;
-        counters.processed++;
-        if (chunk.interrupted || performance.now() > until) break;
-      }
-    }
-    wasStopped = true;
-  } finally {
-    await member.end(wasStopped);
-  }
-}
-
-async function* lists(member: Member): AsyncGenerator<ConsumedRecord[], void> {
-  let wasStopped = false;
-  member.enter(lists);
-  try {
-    for (let chunk; (chunk = await member.next()); chunk.done = chunk.given) {
-      chunk.given = chunk.records.length;
-      yield [...chunk.records];
-      member.subscription.counters.processed += chunk.given;
-    }
-    wasStopped = true;
-  } finally {
-    await member.end(wasStopped);
   }
 }

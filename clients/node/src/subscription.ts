@@ -13,6 +13,7 @@ import { Delivery } from "./generated/taffrail/v1/log_service_pb.js";
 import { type Holding, isAfter } from "./holding.js";
 import { Inbox, type Wanted } from "./inbox.js";
 import { type Log, Outage, seconds } from "./log.js";
+import { Seeks } from "./seeks.js";
 import type { Counters } from "./stats.js";
 import { Signal } from "./waiting.js";
 
@@ -25,6 +26,7 @@ const CAUSE_MS = 30_000; // for which it does
 /** Consume stream that feeds an Inbox, and is opened again when it breaks. */
 export class Subscription {
   readonly inbox: Inbox;
+  readonly seeks: Seeks;
   readonly log: Log;
   readonly name: string;
   readonly counters: Counters = {
@@ -66,6 +68,7 @@ export class Subscription {
     ];
     [terms.maxResponseBytes, terms.maxUncommittedBytes, terms.paced] = [1 << 20, 8 << 20, true];
     terms.verifiesChecksums = true;
+    this.seeks = new Seeks(this, connection, this.#cancellation.signal);
     this.log = connection.log;
     this.name = terms.membership
       ? `the consumer of group ${terms.membership.groupId}`
@@ -104,7 +107,7 @@ export class Subscription {
   }
 
   isHealthy(now = performance.now()): boolean {
-    return this.#stream?.hasJoined === true && this.hasSession(now);
+    return this.#stream?.hasJoined === true && !this.error && this.hasSession(now);
   }
 
   assignment(): Holding[] {
@@ -143,6 +146,14 @@ export class Subscription {
     if (this.error && !this.isStopped) throw this.error;
   }
 
+  /** Waits until the seeks so far are sent, so that a commit covers them. */
+  async sought(): Promise<void> {
+    if (!(await this.until(() => !this.seeks.isChecking, this.connection.requestTimeoutMs))) {
+      throw new TaffrailError("the seek before this commit gets no answer", "DEADLINE_EXCEEDED");
+    }
+    if (this.error) throw this.error;
+  }
+
   /** Waits until the group has stored the positions. Resolves with false if a partition is lost first. */
   async stored(wanted: Wanted): Promise<boolean> {
     const missing = (): Wanted => wanted.filter(([each, to]) => isAfter(to, each.stored));
@@ -172,6 +183,14 @@ export class Subscription {
     this.notify();
   }
 
+  /** Makes the loop end with an error. */
+  fail(error: TaffrailError): void {
+    if (this.isStopped) this.warn(error.message);
+    this.error ??= error;
+    this.inbox.interrupt();
+    this.notify();
+  }
+
   /** Ends the stream without leaving the group. */
   cancel(): void {
     this.#cancellation.abort();
@@ -181,6 +200,7 @@ export class Subscription {
   /** Commits the finished records and leaves the group. Only logs a failure to do so. */
   async close(): Promise<void> {
     if (this.#hasJoined && this.inbox.terms.membership) {
+      await this.until(() => !this.seeks.isChecking || !this.isHealthy(), LEAVE_MS);
       this.inbox.leave();
       if (!(await this.until(() => this.hasEnded, LEAVE_MS)) || this.isCancelled) {
         this.warn("leaving the group was not confirmed, so records may be repeated");
@@ -233,7 +253,7 @@ export class Subscription {
       if (signal.aborted) break;
       if (error && error.reason !== "RECONNECT") this.counters.lastError = error.message;
       if (!error || !isPassing(error) || (error.reason === "MEMBER_EXISTS" && !this.#hasJoined)) {
-        if ((this.error = error)) this.inbox.interrupt();
+        if (error) this.fail(error);
         else this.inbox.confirmAll();
         break;
       }
@@ -277,7 +297,7 @@ export class Subscription {
     if (next && expectedOffset !== undefined) {
       const name = `${next.topic}-${next.partition}`;
       this.warn(
-        `${name} no longer has offset ${expectedOffset}, or never had it, so reading continues at ${next.position?.offset}`,
+        `${name} no longer has offset ${expectedOffset}, so reading continues at ${next.position?.offset}`,
       );
     }
   }

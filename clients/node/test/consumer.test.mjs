@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Readable, Writable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { describe, test } from "node:test";
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { RetryLater } from "taffrail";
 import { node, scene, until } from "./support.mjs";
 
@@ -26,7 +26,7 @@ describe("consumers", { skip: !node, concurrency: 4 }, () => {
       const state = {};
       const running = run(consume(), async (record) => {
         state.hasBegun = true;
-        await until(() => state.closing);
+        await until(() => "closing" in state);
         await client.send(topic, record);
       });
       await until(() => state.hasBegun);
@@ -171,10 +171,35 @@ describe("consumers", { skip: !node, concurrency: 4 }, () => {
     );
   });
 
-  test("a start beyond the end of the log is reported", async (t) => {
-    const { consume, log } = await scene(t);
-    const consumer = consume({ onAssigned: ([each]) => [{ ...each, offset: 99 }] });
-    await until(() => consumer.poll({ timeoutMs: 50 }).then(() => log.join().includes("offset 99")));
+  test("a start or seek beyond the end of the log commits nothing", async (t) => {
+    const { topic, consume, committed } = await scene(t);
+    const starting = consume({ onAssigned: ([each]) => [{ ...each, offset: 4 }] });
+    await assert.rejects(starting.poll(ALL), { reason: "OFFSET_OUT_OF_RANGE" });
+    const seeking = consume();
+    await assert.rejects(
+      seeking.process(() => seeking.seek(topic, 0, 4)),
+      { reason: "OFFSET_OUT_OF_RANGE" },
+    );
+    assert.equal(await committed(), 0);
+  });
+
+  test("a commit covers a seek beyond the records that have arrived", async (t) => {
+    const { judge, topic, consume, committed } = await scene(t);
+    const consumer = consume({ autoCommit: false });
+    await consumer.poll(ALL);
+    consumer.pause(topic, 0);
+    await consumer.commit();
+    await judge.append(topic, [{ value: "d" }]);
+    consumer.seek(topic, 0, 4);
+    await consumer.commit();
+    assert.equal(await committed(), 4);
+  });
+
+  test("a wait that was abandoned takes no record with it", async (t) => {
+    const records = (await scene(t)).consume()[Symbol.asyncIterator]();
+    const abandoned = records.next();
+    await assert.rejects(records.next(), /use poll/);
+    assert.equal((await abandoned).done, true);
   });
 
   test("streams that read ahead cause a warning", async (t) => {
@@ -183,6 +208,18 @@ describe("consumers", { skip: !node, concurrency: 4 }, () => {
       void pipeline(source, new Writable({ objectMode: true, write: (_, __, done) => done() }));
     }
     await until(() => log.filter((line) => line.includes("reads ahead")).length === 2);
+  });
+
+  test("a slow reader gets each record once, and reaches the end", async (t) => {
+    const { judge, topic } = await scene(t, 4);
+    for (let batch = 0; batch < 12; batch++)
+      await judge.append(topic, Array(100).fill({ value: "v" }), { partition: Math.min(batch, 3) });
+    const next = [0, 0, 0, 0];
+    for await (const { partition, offset } of judge.read(topic, { untilEnd: true })) {
+      assert.equal(offset, next[partition]++);
+      if (offset < 2) await sleep(300); // longer than a turn, so that the partition is paused
+    }
+    assert.deepEqual(next, [103, 100, 100, 900]);
   });
 
   test("a reader from the latest record gets what is sent before its loop", async (t) => {

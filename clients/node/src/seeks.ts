@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+import type { Connection } from "./connection.js";
+import { listEnds, MAX_QUERIES } from "./ends.js";
+import { asFailure, backoffMs, fromStatus, isPassing, TaffrailError } from "./errors.js";
+import { Isolation } from "./generated/taffrail/v1/log_service_pb.js";
+import type { Holding } from "./holding.js";
+import type { Subscription } from "./subscription.js";
+
+/** Guard against seeks beyond the end of a log. The broker would commit them, and so skip records. */
+export class Seeks {
+  /** True while a seek waits for the end of its partition. */
+  isChecking = false;
+
+  constructor(
+    private readonly subscription: Subscription,
+    private readonly connection: Connection,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  seek(holding: Holding, offset: number): void {
+    if (offset <= Math.max(holding.highWatermark ?? 0, holding.received.offset))
+      return this.subscription.inbox.seek(holding, offset);
+    holding.invalidate();
+    holding.uncheckedSeek = { offset };
+    if (!this.isChecking) void this.#checkAll();
+  }
+
+  async #checkAll(): Promise<void> {
+    const { subscription, signal } = this;
+    const unchecked = (): Holding[] =>
+      [...subscription.inbox.holdings.values()].filter((each) => each.uncheckedSeek && !each.revoked);
+    this.isChecking = true;
+    for (
+      let holdings, failures = 0;
+      !signal.aborted && !subscription.error && (holdings = unchecked()).length > 0;
+    ) {
+      const error = await this.#check(holdings.slice(0, MAX_QUERIES)).catch(asFailure);
+      if (error && isPassing(error)) await this.connection.sleep(backoffMs(++failures, error), signal);
+      else if (error) subscription.fail(error);
+    }
+    this.isChecking = false;
+    subscription.notify();
+  }
+
+  /** Sends the seeks that are possible. Resolves with the error of a partition whose end is unknown. */
+  async #check(holdings: Holding[]): Promise<TaffrailError | undefined> {
+    const asked = holdings.map((each) => each.uncheckedSeek);
+    const results = await listEnds(this.connection, holdings, Isolation.READ_UNCOMMITTED, this.signal);
+    holdings.forEach((holding, index) => {
+      const [to, end] = [asked[index], results[index]?.position?.offset];
+      if (!to || to !== holding.uncheckedSeek || end === undefined || holding.gone || holding.revoked) return;
+      if (to.offset <= end) return this.subscription.inbox.seek(holding, to.offset);
+      const { topic, partition } = holding.granted;
+      const message = `${topic}-${partition} ends at ${end}, so it cannot continue at offset ${to.offset}; check where that offset comes from`;
+      throw new TaffrailError(message, "OUT_OF_RANGE", "OFFSET_OUT_OF_RANGE");
+    });
+    const error = results.find((result) => result.error)?.error;
+    return error && fromStatus(error);
+  }
+}
