@@ -9,12 +9,15 @@ import { TURN_MS } from "./subscription.js";
 export class Iteration {
   #isWaiting = false;
   #wasStopped = false;
+  /** Chunk whose last given record the application has. */
+  #chunk?: Chunk;
+  #turnEnd = 0;
   #next?: () => unknown;
 
   constructor(private readonly member: Member) {}
 
   records(): AsyncGenerator<ConsumedRecord, void> {
-    return this.#guarded(this.#records());
+    return this.#guarded(this.#records(), () => this.#following());
   }
 
   lists(): AsyncGenerator<ConsumedRecord[], void> {
@@ -25,10 +28,12 @@ export class Iteration {
    * Ends a member whose application asks again while it waits, as after a race with a timer. The first
    * promise would get a record that no code reads, and the second call would commit it.
    */
-  #guarded<T>(generator: AsyncGenerator<T, void>): AsyncGenerator<T, void> {
+  #guarded<T>(generator: AsyncGenerator<T, void>, shortcut?: () => T | undefined): AsyncGenerator<T, void> {
     const { subscription } = this.member;
     const next = generator.next.bind(generator);
     this.#next = generator.next = () => {
+      const value = shortcut?.();
+      if (value) return Promise.resolve({ value, done: false });
       if (!this.#isWaiting || !subscription.inbox.terms.membership) return next();
       subscription.stop();
       return Promise.reject(
@@ -47,21 +52,36 @@ export class Iteration {
     return chunk;
   }
 
+  /** Returns the next record of the turn. It bypasses the generator, which costs several promises for each. */
+  #following(): ConsumedRecord | undefined {
+    const chunk = this.#chunk;
+    if (
+      !chunk ||
+      chunk.interrupted ||
+      chunk.given === chunk.records.length ||
+      performance.now() > this.#turnEnd
+    )
+      return undefined;
+    this.#finishRecord(chunk);
+    return chunk.records[chunk.given++];
+  }
+
+  #finishRecord(chunk: Chunk): void {
+    chunk.done++;
+    this.member.subscription.counters.processed++;
+  }
+
+  /** Yields the first record of each turn. */
   async *#records(): AsyncGenerator<ConsumedRecord, void> {
-    const { counters } = this.member.subscription;
     this.member.enter(this.#next);
     try {
-      for (let chunk; (chunk = await this.#nextChunk());) {
-        const until = performance.now() + TURN_MS;
-        for (const record of chunk.records) {
-          chunk.given++;
-          yield record;
-          chunk.done++;
-          counters.processed++;
-          if (chunk.interrupted || performance.now() > until) break;
-        }
+      for (let chunk; (chunk = await this.#nextChunk()); this.#chunk = undefined) {
+        [this.#chunk, this.#turnEnd] = [chunk, performance.now() + TURN_MS];
+        yield chunk.records[chunk.given++] as ConsumedRecord;
+        this.#finishRecord(chunk);
       }
     } finally {
+      this.#chunk = undefined;
       await this.member.end(this.#wasStopped);
     }
   }
