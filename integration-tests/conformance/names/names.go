@@ -24,7 +24,9 @@ var internalName = regexp.MustCompile(`\btaffrail\.[a-z]`)
 
 func main() {
 	printPackage("taffrail.io/api/taffrail", "")
-	printPackage("taffrail.io/api/taffrailtest", "taffrailtest.")
+	if _, err := os.Stat("taffrailtest"); err == nil { // not every release has it
+		printPackage("taffrail.io/api/taffrailtest", "taffrailtest.")
+	}
 }
 
 func printPackage(path, prefix string) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Prints the public names of the Node package with their types. A new optional parameter only adds a line.
 // Run it in the package's folder, after tsc.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import ts from "typescript";
 
-const entries = ["build/index.d.ts", "build/testing.d.ts"];
+const entries = ["build/index.d.ts", "build/testing.d.ts"].filter(existsSync); // not every release has both
 const { compilerOptions } = JSON.parse(readFileSync("tsconfig.json", "utf8"));
 const program = ts.createProgram(entries, ts.convertCompilerOptionsFromJson(compilerOptions, ".").options);
 const checker = program.getTypeChecker();
