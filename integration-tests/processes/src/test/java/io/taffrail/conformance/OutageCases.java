@@ -46,11 +46,16 @@ record OutageCases(Run run) {
         assertThat(failed)
                 .isNotEmpty()
                 .allMatch(each -> each.get("afterMs").asInt() > DELIVERY_TIMEOUT_MS - 1_000);
-        assertThat(stored().stream().skip(1))
+        List<String> stored = stored();
+        assertThat(stored.stream().skip(1))
                 .isNotEmpty()
                 .isEqualTo(
                         IntStream.range(0, 100)
-                                .filter(n -> !results.get(n).has("error"))
+                                .filter(
+                                        n ->
+                                                results.get(n).findPath("maybeStored").asBoolean()
+                                                        ? stored.contains(values.get(n))
+                                                        : !results.get(n).has("error"))
                                 .mapToObj(values::get)
                                 .toList());
         run.awaitLogged("reachable again");

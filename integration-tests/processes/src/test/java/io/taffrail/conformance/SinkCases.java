@@ -83,7 +83,12 @@ record SinkCases(Run run) {
                     "each partition has had a turn",
                     () -> IntStream.range(0, 4).noneMatch(each -> member.offsets(each).isEmpty()));
             member.stop();
-            assertThat(member.done().size()).isLessThan(1_500);
+            assertThat(
+                            member.done().stream()
+                                    .limit(1_500)
+                                    .map(each -> each.get("partition"))
+                                    .distinct())
+                    .hasSize(4);
             for (int partition = 0; partition < 4; partition++) {
                 List<Long> offsets = member.offsets(partition);
                 assertThat(offsets).isEqualTo(Run.range(0, offsets.size()));
