@@ -88,6 +88,7 @@ func (c *Client) DescribeGroup(ctx context.Context, group string) (*pb.DescribeG
 // ResetGroup moves a group in one topic, or in all of its topics if topic is empty. Running members
 // continue at the new positions.
 func (c *Client) ResetGroup(ctx context.Context, group, topic string, to Start) error {
+	c.endStopped(ctx, group)
 	request := &pb.ResetGroupOffsetsRequest{GroupId: group, Topic: topic, Target: &pb.ResetGroupOffsetsRequest_To{To: to.proto()}}
 	response, err := invoke(ctx, c.connection, true, pb.NewGroupServiceClient, pb.GroupServiceClient.ResetGroupOffsets, request)
 	for _, result := range response.GetResults() {
@@ -100,6 +101,7 @@ func (c *Client) ResetGroup(ctx context.Context, group, topic string, to Start) 
 
 // DeleteGroup deletes a group that has no members, with its positions.
 func (c *Client) DeleteGroup(ctx context.Context, group string) error {
+	c.endStopped(ctx, group)
 	request := &pb.DeleteGroupRequest{GroupId: group}
 	return invokeOnce(ctx, c.connection, "UNKNOWN_GROUP", pb.NewGroupServiceClient, pb.GroupServiceClient.DeleteGroup, request)
 }

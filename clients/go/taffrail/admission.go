@@ -111,10 +111,11 @@ func (p *producer) buffer(ctx context.Context, s *submission, records []Record) 
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.line) > 0 || !p.hasRoom(s.size) {
-		if p.isInCallback() {
+		if !p.isInCallback() {
+			p.awaitRoom(ctx, s.size)
+		} else if !p.hasRoom(s.size) { // otherwise it passes the line, which waits for the callback
 			return nil, errInCallback
 		}
-		p.awaitRoom(ctx, s.size)
 	}
 	if ctx.Err() != nil {
 		return nil, fromContext(ctx, false)
@@ -182,7 +183,9 @@ func (p *producer) track(b *batch, s *submission, count int) {
 	if span := s.span; span != nil {
 		b.callbacks = append(b.callbacks, callback{first, func(place Stored, err error) { endSend(span, &place, err) }})
 	}
-	if s.call != nil {
+	if s.awaited {
+		b.waiters = append(b.waiters, callback{first, s.call})
+	} else if s.call != nil {
 		b.callbacks = append(b.callbacks, callback{first, s.call})
 	}
 	if first == 0 || (s.awaited && !b.awaited) {

@@ -9,8 +9,6 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"google.golang.org/grpc/codes"
 )
 
 // listener holds the application's callbacks for changes of the assignment. Each may be nil.
@@ -118,9 +116,6 @@ func (c *Consumer) announce(ctx context.Context, assigned []*holding) error {
 	if err == nil {
 		err = c.checkStarts(starts, namesOf(assigned))
 	}
-	if err == nil {
-		err = c.checkEnds(ctx, starts, assigned)
-	}
 	later, isLater := errors.AsType[retryLater](err)
 	c.subscription.locked(func(in *inbox) {
 		for _, h := range assigned {
@@ -129,11 +124,17 @@ func (c *Consumer) announce(ctx context.Context, assigned []*holding) error {
 				in.lost = slices.DeleteFunc(in.lost, func(lost *holding) bool { return lost == h })
 				in.releaseIfFree(h)
 			} else if offset, found := starts[h.TopicPartition]; found && offset != h.taken.offset && in.holds(h) && !h.revoked {
-				in.seek(h, offset)
+				if offset > h.stored.offset {
+					in.deferSeek(h, offset)
+				} else {
+					in.seek(h, offset)
+				}
 			}
 		}
 	})
-	if isLater {
+	if err == nil {
+		c.subscription.checkSeeks(ctx) // the loop finds a failure
+	} else if isLater {
 		return nil
 	}
 	return err
@@ -149,28 +150,6 @@ func (c *Consumer) checkStarts(starts map[TopicPartition]int64, assigned []Topic
 		}
 	}
 	return nil
-}
-
-// checkEnds refuses a start beyond the log's end, because a seek would commit it. If a leader does not
-// answer, the partition starts anyway, and the stream warns of such an offset.
-func (c *Consumer) checkEnds(ctx context.Context, starts map[TopicPartition]int64, assigned []*holding) (err error) {
-	s := c.subscription
-	var ahead []*holding
-	s.locked(func(*inbox) {
-		ahead = those(assigned, func(h *holding) bool { return starts[h.TopicPartition] > max(h.stored.offset, h.highWatermark) })
-	})
-	limited, cancel := context.WithTimeout(ctx, attemptTimeout)
-	defer cancel()
-	s.measure(limited, ahead)
-	s.locked(func(*inbox) {
-		for _, h := range ahead {
-			if start := starts[h.TopicPartition]; !h.measured.IsZero() && start > h.highWatermark {
-				err = newError(codes.OutOfRange, "OFFSET_OUT_OF_RANGE", "OnAssigned returned offset %d for %s-%d, which ends at %d; was the topic created again?",
-					start, h.Topic, h.Partition, h.highWatermark)
-			}
-		}
-	})
-	return cmp.Or(err, ctx.Err())
 }
 
 // revokeAll runs the last callbacks of a member that ends.

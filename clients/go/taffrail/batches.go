@@ -58,7 +58,7 @@ func (c *Consumer) Poll(ctx context.Context, options BatchOptions) (records []Re
 	loans, err := c.collect(ctx, options, true)
 	if err == nil {
 		records, err = give(loans...)
-	} else if errors.Is(err, ErrStop) {
+	} else if isOnlyStop(err) {
 		err = errConsumerClosed()
 	}
 	staysOpen = err == nil || errors.Is(err, ctx.Err())
@@ -131,6 +131,9 @@ func (b *list) process(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		for i := range records {
+			records[i].copyBytes()
+		}
 		if err = b.handle(ctx, records); isDone(err) {
 			b.consumer.markDone(b.loans...)
 			return err
@@ -159,6 +162,7 @@ func (b *list) isolate(ctx context.Context, failed int) error {
 		if err := l.chunks[0].read(0, &records[0]); err != nil {
 			return err
 		}
+		records[0].copyBytes()
 		l.given.Store(1)
 		if result = b.failures.after(ctx, b.handle(ctx, records), failed-1, l, l.chunks[0], 0); result.done {
 			l.done.Store(1)

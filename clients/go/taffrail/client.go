@@ -70,7 +70,7 @@ func (c *Client) Send(ctx context.Context, topic string, record Record) (Stored,
 // broker describes a new topic. If it returns an error, the record is not sent and done is not called.
 //
 // Callbacks run on one goroutine, in the order of each partition, and must not block. A failure is
-// logged. If done is nil, [Client.Flush] or [Client.Close] also reports it.
+// logged. If done is nil or panics, [Client.Flush] or [Client.Close] also reports it.
 func (c *Client) SendAsync(ctx context.Context, topic string, record Record, done func(Stored, error)) error {
 	return c.producer.send(ctx, &submission{topic: topic, call: done}, &record)
 }
@@ -90,7 +90,7 @@ func (c *Client) append(ctx context.Context, topic string, partition int32, offs
 		return Stored{}, errors.New("taffrail: an append needs at least one record, and no negative offset")
 	}
 	for i := range records {
-		if r := &records[i]; r.namesPartition() && r.Partition != partition {
+		if r := &records[i]; r.Pinned && r.Partition != partition {
 			return Stored{}, fmt.Errorf("taffrail: a record names partition %d, but is appended to %d", r.Partition, partition)
 		}
 	}
@@ -101,9 +101,7 @@ func (c *Client) append(ctx context.Context, topic string, partition int32, offs
 // Flush waits for all buffered records and their callbacks. It returns the first failure since the
 // last call of a record that has no callback. If the context ends first, the records stay buffered.
 func (c *Client) Flush(ctx context.Context) error {
-	if c.connection.life.Err() != nil {
-		return errClosed()
-	} else if c.producer.isInCallback() {
+	if c.producer.isInCallback() {
 		return errInCallback
 	}
 	return c.producer.flush(ctx)
@@ -112,10 +110,7 @@ func (c *Client) Flush(ctx context.Context) error {
 // OpenChannel opens a channel with the present credentials, for the stubs in taffrail/v1. The caller
 // closes it.
 func (c *Client) OpenChannel() (*grpc.ClientConn, error) {
-	if c.connection.life.Err() != nil {
-		return nil, errClosed()
-	}
-	return c.connection.open(c.connection.life, c.connection.current.Load())
+	return c.connection.open(context.Background(), c.connection.current.Load())
 }
 
 // Close ends all consumers as [Consumer.Close] does, but their loops return CLIENT_CLOSED. Then it
@@ -169,16 +164,23 @@ func (c *Client) subscribe(ctx context.Context, consumer *Consumer) error {
 		c.mu.Unlock()
 		return nil
 	}
-	others := slices.Collect(maps.Keys(c.consumers))
 	c.consumers[consumer] = true
 	c.mu.Unlock()
-	for _, other := range others {
-		if other.group == consumer.group && other.isStaying() {
-			other.leave(ctx)
-		}
-	}
+	c.endStopped(ctx, consumer.group)
 	consumer.subscription.start()
 	return nil
+}
+
+// endStopped makes the members of a group leave that only wait for a last commit.
+func (c *Client) endStopped(ctx context.Context, group string) {
+	c.mu.Lock()
+	consumers := slices.Collect(maps.Keys(c.consumers))
+	c.mu.Unlock()
+	for _, each := range consumers {
+		if each.group == group && each.isStaying() {
+			each.leave(ctx)
+		}
+	}
 }
 
 func (c *Client) unsubscribe(consumer *Consumer) {

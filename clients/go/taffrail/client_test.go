@@ -59,7 +59,6 @@ func TestWrongUseFailsWithoutABroker(t *testing.T) {
 		},
 		"needs a name":       {client.SendAsync(ctx, "\xff", Record{}, nil), client.Consume(ctx, "t", "", accept), client.Read(ctx, "", ReadOptions{}, accept)},
 		"needs a function":   {connect(WithTokenFunc(nil)), member(OnLost(nil)).Run(ctx, accept)},
-		"needs a logger":     {connect(WithLogger(nil))},
 		"PEM":                {connect(WithCAPEM(nil)), connect(WithCertificatePEM(nil, nil))},
 		"remove one":         {connect(token, WithCredentials(Credentials{TokenFile: "f"}))},
 		"is appended to":     {errorOf(client.Append(ctx, "t", 0, Record{Partition: 1, Pinned: true}))},
@@ -138,5 +137,28 @@ func TestCreateTopicDoesNotFailAtItsOwnFirstAttempt(t *testing.T) {
 		client := must(Connect(t.Context(), listener.Addr().String()))
 		expectEqual(t, Reason(client.CreateTopic(t.Context(), NewTopic{Name: "t"})), want)
 		must(0, client.Close(t.Context()))
+	}
+}
+
+func TestCallsThatNeedNoOpenClientWorkAfterClose(t *testing.T) {
+	client := offline(t, WithLogger(nil))
+	must(0, client.Close(t.Context()))
+	expectError(t, client.Flush(t.Context()), nil)
+	expectError(t, must(client.OpenChannel()).Close(), nil)
+}
+
+func TestFlushReportsAFailureWhoseCallbackPanicked(t *testing.T) {
+	client := offline(t, WithDeliveryTimeout(time.Millisecond))
+	err := client.SendAsync(t.Context(), "t", Record{}, func(_ Stored, err error) { panic(err) })
+	expectEqual(t, Reason(cmp.Or(err, client.Flush(t.Context()))), "DEADLINE_EXCEEDED")
+}
+
+func TestAnAwaitedRecordLeavesNothingToFlush(t *testing.T) {
+	client, topic := withTopic(t)
+	ended, end := context.WithCancel(t.Context())
+	end()
+	for range 20 {
+		must(client.Append(t.Context(), topic, 0, Record{Partition: 1}))
+		expectError(t, client.Flush(ended), nil)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 // Commit commits all records that the application has got, and waits until the group has stored that.
 // Partitions that this member has lost are left out; their next owner repeats the records.
+// During Close, so is the last list of [Consumer.Poll], because its work may have failed.
 func (c *Consumer) Commit(ctx context.Context) error {
 	_, err := c.commit(ctx, func(in *inbox) (map[*holding]position, error) { return in.allGiven(), nil })
 	return err
@@ -35,7 +36,7 @@ func (c *Consumer) commit(ctx context.Context, choose func(*inbox) (map[*holding
 			err = errors.New("taffrail: only transactions commit the records of this consumer")
 		case c.form == concurrent && c.busy && !c.looping.hasCaller(): // callbacks may commit
 			err = errors.New("taffrail: Process with concurrency commits by itself; a commit by hand would include unfinished records")
-		case s.closing && (c.closed || in.hasUncommitted()):
+		case s.closing && (c.disposed || in.hasUncommitted()):
 			err = cmp.Or(s.err, errConsumerClosed())
 		default:
 			wanted, err = choose(in)
@@ -96,6 +97,11 @@ func (in *inbox) allGiven() map[*holding]position {
 	wanted := map[*holding]position{}
 	for _, h := range in.circle {
 		wanted[h] = in.given(h)
+		if l := in.loans[h.TopicPartition]; in.ending && l != nil && !l.void { // the last list of Poll
+			if wanted[h] = h.processed; l.start.isAfter(h.processed) {
+				wanted[h] = l.start
+			}
+		}
 	}
 	return wanted
 }

@@ -16,11 +16,19 @@ import (
 // slabRecords is the number of records that are allocated together.
 const slabRecords = 64
 
+// singleRecords is the list size of a loop whose handler takes no lists.
+const singleRecords = 0
+
+// listTime limits the work for which responses are joined, because a partition that must move waits for it.
+const listTime = 2 * time.Second
+
 // A Handler processes a record. The record is done when the handler returns nil. The handler may keep
-// it, which keeps its whole batch in memory.
+// it. With [Consumer.Process] or [Retrying], it gets a copy of the bytes. Otherwise they keep their
+// whole batch in memory, and a change of them is still there after [RetryLater].
 type Handler func(ctx context.Context, record *Record) error
 
 // ErrStop, returned by a handler, counts its records as done and ends the reading without an error.
+// Joined with another error, it ends the reading with both, and the records are not done.
 var ErrStop = errors.New("taffrail: stop")
 
 var errNoHandler = errors.New("taffrail: the handler must not be nil")
@@ -41,6 +49,7 @@ type Consumer struct {
 	busy     bool        // a loop or the last callbacks run
 	stopping error       // result of the loop, once that must end
 	closed   bool        // by Close or by a failure
+	disposed bool        // by Consumer.Close; even a commit of nothing fails once the member has left
 	staying  *time.Timer // limits the wait for a last manual commit
 	left     bool
 }
@@ -89,7 +98,7 @@ func (c *Consumer) Run(ctx context.Context, handle Handler) error {
 }
 
 func (c *Consumer) runSerially(ctx context.Context, f *failures, handle Handler) error {
-	return c.inTurns(ctx, serial, math.MaxInt, f.prepare, func(l *loan, earlier postponement) error {
+	return c.inTurns(ctx, serial, singleRecords, f.prepare, func(l *loan, earlier postponement) error {
 		var slab []Record
 		defer time.AfterFunc(turn, func() { l.interrupted.Store(true) }).Stop()
 		current := l.chunks[0]
@@ -100,6 +109,9 @@ func (c *Consumer) runSerially(ctx context.Context, f *failures, handle Handler)
 			record := &slab[i%slabRecords]
 			if err := current.read(i, record); err != nil {
 				return err
+			}
+			if f.hasPolicy() {
+				record.copyBytes()
 			}
 			l.given.Add(1)
 			err := handle(ctx, record)
@@ -126,7 +138,9 @@ func (c *Consumer) afterError(ctx context.Context, f *failures, err error, l *lo
 	if result.done {
 		l.done.Add(1)
 	} else {
-		c.subscription.locked(func(in *inbox) { in.postpone(l, postponement{offset, result.failures, time.Now().Add(result.delay)}) })
+		c.subscription.locked(func(in *inbox) {
+			in.postpone(l, postponement{offset, result.failures, time.Now().Add(result.delay), !f.patient})
+		})
 	}
 	return result.err
 }
@@ -154,19 +168,23 @@ func (c *Consumer) RunBatches(ctx context.Context, handle func(context.Context, 
 	})
 }
 
-// inTurns runs a loop that processes records of one response at a time.
-func (c *Consumer) inTurns(ctx context.Context, wanted form, maxRecords int, prepare func(context.Context) error, process func(*loan, postponement) error) error {
+// inTurns runs a loop that processes records of one partition at a time.
+func (c *Consumer) inTurns(ctx context.Context, wanted form, listSize int, prepare func(context.Context) error, process func(*loan, postponement) error) error {
+	fitting := 0 // records that the handler processes in listTime, judged by its last call
 	return c.loop(ctx, wanted, prepare, func() error {
 		var l *loan
 		var earlier postponement
 		err := c.await(ctx, func(in *inbox, now time.Time) (bool, time.Duration) {
-			if l = in.take(now, maxRecords); l != nil {
+			if l = in.take(now, cmp.Or(listSize, math.MaxInt)); l != nil {
+				in.extend(l, min(listSize, fitting))
 				earlier, l.holding.retrying = l.holding.retry, 0
 			}
 			return l != nil, time.Hour
 		})
 		if err == nil {
+			began := time.Now()
 			err = process(l, earlier)
+			fitting = int(min(l.done.Load()*int64(listTime)/int64(max(time.Since(began), 1)), math.MaxInt32))
 		}
 		if err = cmp.Or(err, ctx.Err()); err == nil { // otherwise a last commit may precede a release
 			c.subscription.locked(func(in *inbox) {
@@ -186,6 +204,7 @@ func (c *Consumer) Assignment() (owned []TopicPartition) {
 }
 
 // Pause holds back the records of a partition. It reports false if this member does not have it.
+// In [Consumer.Run], it ends a back-off, and the record's attempts count from 1 again.
 func (c *Consumer) Pause(topic string, partition int32) bool {
 	return c.change("Pause", TopicPartition{topic, partition}, (*inbox).pause)
 }
@@ -193,23 +212,6 @@ func (c *Consumer) Pause(topic string, partition int32) bool {
 // Resume ends a pause. It also ends when the partition moves or the group is reset.
 func (c *Consumer) Resume(topic string, partition int32) bool {
 	return c.change("Resume", TopicPartition{topic, partition}, (*inbox).resume)
-}
-
-// Seek continues a partition at an offset. The group's committed position never moves back.
-// It reports false if this member does not have the partition, or runs transactions. To start at an
-// offset, use [OnAssigned].
-func (c *Consumer) Seek(topic string, partition int32, offset int64) bool {
-	isRefused := false
-	c.subscription.locked(func(in *inbox) {
-		if isRefused = c.form == transacting; isRefused {
-			in.warn("Seek has no effect with transactions, because it would commit records without their output")
-		} else if offset < 0 {
-			in.warn("Seek got the negative offset %d, and uses 0", offset)
-		}
-	})
-	return !isRefused && c.change("Seek", TopicPartition{topic, partition}, func(in *inbox, h *holding) {
-		in.seek(h, max(offset, 0))
-	})
 }
 
 func (c *Consumer) change(call string, name TopicPartition, how func(*inbox, *holding)) (isOwned bool) {

@@ -4,11 +4,13 @@ package taffrail
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -39,6 +41,7 @@ func TestAStoppedMemberMakesWayForTheNextOne(t *testing.T) {
 		consumer := client.NewConsumer([]string{topic}, topic, ManualCommit(), ReleaseTimeout(time.Hour))
 		must(0, consumer.Run(t.Context(), func(context.Context, *Record) error { return ErrStop }))
 	}
+	expectError(t, client.DeleteGroup(t.Context(), topic), nil)
 }
 
 func TestAHandlerThatDoesNotReturnCommitsOnlyTheEarlierRecords(t *testing.T) {
@@ -213,4 +216,84 @@ func TestAFailedListIsRepeatedWithoutARevokedPartition(t *testing.T) {
 		expectEqual(t, records[0].Partition, 1-revoked[0].Partition)
 		return ErrStop
 	}))
+}
+
+func TestASeekCommitsOnlyInsideTheLog(t *testing.T) {
+	client, topic := withTopic(t)
+	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
+	err := consumer.Run(t.Context(), func(ctx context.Context, _ *Record) error {
+		consumer.Pause(topic, 0)
+		must(client.Send(ctx, topic, Record{}))
+		expectEqual(t, consumer.Seek(topic, 0, 4), true)
+		must(0, consumer.Commit(ctx))
+		expectEqual(t, consumer.Seek(topic, 0, 5), false)
+		return nil
+	})
+	expectEqual(t, Reason(err), "OFFSET_OUT_OF_RANGE")
+	expectLeftAt(t, client, topic, 4)
+}
+
+func TestACommitOfNothingSucceedsAfterAFailedLoop(t *testing.T) {
+	client, topic := withTopic(t)
+	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
+	expectError(t, consumer.Run(t.Context(), func(context.Context, *Record) error { return io.EOF }), io.EOF)
+	expectError(t, consumer.Commit(t.Context()), nil)
+	expectLeftAt(t, client, topic, 0)
+}
+
+func TestAConsumerRunsOnceItsDeadLetterTopicExists(t *testing.T) {
+	client, topic := withTopic(t)
+	consumer := client.NewConsumer([]string{topic}, topic, Retrying(Retry{DeadLetter: topic + ".dead"}))
+	expectEqual(t, Reason(consumer.Run(t.Context(), accept)), "UNKNOWN_TOPIC")
+	must(0, client.CreateTopic(t.Context(), NewTopic{Name: topic + ".dead", Partitions: 1}))
+	expectError(t, consumer.Run(t.Context(), func(context.Context, *Record) error { return ErrStop }), nil)
+}
+
+func TestErrStopDoesNotHideAFailure(t *testing.T) {
+	client, topic := withTopic(t)
+	for committed, failure := range []error{io.EOF, nil} {
+		err := client.Consume(t.Context(), topic, topic, func(context.Context, *Record) error {
+			return fmt.Errorf("last: %w", errors.Join(failure, ErrStop))
+		}, Retrying(Retry{OnFailure: Skip, Attempts: 1}))
+		expectError(t, err, failure)
+		expectLeftAt(t, client, topic, int64(committed))
+	}
+}
+
+func TestACommitDuringCloseLeavesOutTheLastList(t *testing.T) {
+	client, topic := withTopic(t)
+	var consumer *Consumer
+	consumer = client.NewConsumer([]string{topic}, topic, ManualCommit(), OnRevoked(func(ctx context.Context, _ []TopicPartition) error {
+		return consumer.Commit(ctx)
+	}))
+	must(consumer.Poll(t.Context(), BatchOptions{1, time.Hour}))
+	must(consumer.Poll(t.Context(), BatchOptions{2, time.Hour}))
+	must(0, consumer.Close(t.Context()))
+	expectLeftAt(t, client, topic, 1)
+}
+
+func TestEachAttemptGetsTheStoredBytesAndARefusedLetterIsNamed(t *testing.T) {
+	client, topic := withTopic(t)
+	must(0, client.CreateTopic(t.Context(), NewTopic{Name: topic + ".dead", Partitions: 1, Config: map[string]string{"cleanup.policy": "compact"}}))
+	seen := ""
+	err := client.Consume(t.Context(), topic, topic, func(_ context.Context, r *Record) error {
+		seen += string(r.Value)
+		r.Value[0] = 'X'
+		return io.EOF
+	}, Retrying(Retry{Backoff: time.Millisecond, DeadLetter: topic + ".dead"}))
+	expectEqual(t, seen, "aaa")
+	expectMessage(t, err, "dead letter of "+topic+"-0@0")
+}
+
+func TestADeletedTopicShowsInTheStatistics(t *testing.T) {
+	client, topic := withTopic(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	consumer := client.NewConsumer([]string{topic}, topic)
+	must(consumer.Poll(ctx, BatchOptions{3, time.Hour}))
+	must(0, client.DeleteTopic(ctx, topic))
+	for !strings.Contains(consumer.Stats().LastError, "UNKNOWN_TOPIC") {
+		must(consumer.Poll(ctx, BatchOptions{MaxWait: 20 * time.Millisecond}))
+	}
+	expectEqual(t, consumer.Stats().Lag, nil)
 }

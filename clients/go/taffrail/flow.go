@@ -14,22 +14,26 @@ const (
 	turn = 250 * time.Millisecond
 	// maxBufferedBytes limits the decompressed records of the partitions that make progress.
 	maxBufferedBytes = 32 << 20
-	// maxStalledBytes also counts the partitions that are paused or wait for a retry. It is higher,
-	// so that a few of them do not stop the others.
+	// maxStalledBytes also counts the partitions that wait for a retry. It is higher, so that a few of
+	// them do not stop the others. A paused partition keeps at most the broker's window, and does not
+	// count, because the application may resume it only after records of another one.
 	maxStalledBytes = 4 * maxBufferedBytes
 )
 
 // regulate decides which partitions the broker may deliver. All share one window there, which a
 // partition with a backlog would fill. A pause frees its part.
 func (in *inbox) regulate(now time.Time) {
-	total, moving := 0, 0
+	total, unpaused, moving := 0, 0, 0
 	for _, h := range in.circle {
 		bytes := in.bufferedBytes(h)
-		if total += bytes; !h.isStalled() {
+		if total += bytes; !h.paused {
+			unpaused += bytes
+		}
+		if !h.isStalled() {
 			moving += bytes
 		}
 	}
-	isFull := moving >= maxBufferedBytes || total >= maxStalledBytes
+	isFull := moving >= maxBufferedBytes || unpaused >= maxStalledBytes
 	var paused, resumed, consumed []*pb.GroupPosition
 	for _, h := range in.circle {
 		if h.revoked {
@@ -51,7 +55,9 @@ func (in *inbox) regulate(now time.Time) {
 	}
 }
 
-func (h *holding) isStalled() bool { return h.paused || !h.announced || h.retrying > 0 }
+func (h *holding) isStalled() bool {
+	return h.paused || !h.announced || h.deferred != nil || h.retrying > 0
+}
 
 // hasBacklog reports whether the partition's records outlast a turn, and do not run low yet.
 func (in *inbox) hasBacklog(h *holding, now time.Time) bool {

@@ -49,8 +49,9 @@ type holding struct {
 	receipt uint64 // of its records since the last seek
 	// The positions are in the order in which a record passes them.
 	received, taken, processed, stored position
-	queue                              backlog // received, and not taken
-	seeks                              int     // not confirmed yet
+	queue                              backlog       // received, and not taken
+	seeks                              int           // not confirmed yet
+	deferred                           *deferredSeek // or nil
 	paused, revoked, released          bool
 	announced                          bool // from OnAssigned until OnRevoked
 	retry                              postponement
@@ -67,9 +68,10 @@ type holding struct {
 
 // postponement holds a whole partition back, because its next record or OnAssigned must be repeated.
 type postponement struct {
-	offset   int64
-	failures int
-	due      time.Time
+	offset      int64
+	failures    int
+	due         time.Time
+	endsAtPause bool
 }
 
 func (h *holding) at(p position) []*pb.GroupPosition {
@@ -93,10 +95,11 @@ type inbox struct {
 
 	firstReceipt, lastReceipt uint64
 
-	listens  bool       // OnRevoked must run before a release
-	lost     []*holding // wait for OnLost
-	losses   int64
-	warnings []string // for the log
+	listens     bool       // OnRevoked must run before a release
+	lost        []*holding // wait for OnLost
+	unexplained []*holding // lost, perhaps because their topic was deleted
+	losses      int64
+	warnings    []string // for the log
 
 	ending    bool // the loop is over, and only leave releases partitions
 	leaving   bool
@@ -166,7 +169,10 @@ func (in *inbox) onResponse(response *pb.ConsumeResponse, records delivery, now 
 		for len(records.entries) > 0 && records.entries[0].offset < h.received.offset { // the start is inside a batch
 			records = records.from(1)
 		}
-		records.receipt, h.received = h.receipt, positionOf(response.GetNext())
+		if in.terms.Reader == nil { // a reader cannot commit, and two readers get equal records
+			records.receipt = h.receipt
+		}
+		h.received = positionOf(response.GetNext())
 		h.queue.push(&chunk{records, h.received, now, records.averageBytes()})
 		h.highWatermark, h.measured = response.GetHighWatermark(), now
 	}
@@ -174,11 +180,7 @@ func (in *inbox) onResponse(response *pb.ConsumeResponse, records delivery, now 
 }
 
 func (in *inbox) change(changes *pb.AssignmentChanges) {
-	in.each(changes.GetLost(), func(h *holding, _ position) {
-		in.losses++
-		in.warn("lost partition %s-%d; its records from offset %d will be repeated", h.Topic, h.Partition, h.stored.offset)
-		in.forget(h)
-	})
+	in.each(changes.GetLost(), func(h *holding, _ position) { in.lose(h) })
 	in.each(changes.GetRevoked(), func(h *holding, _ position) {
 		if !h.revoked { // a new stream repeats it, perhaps while OnRevoked runs
 			h.revoked, h.queue = true, backlog{}
@@ -195,7 +197,9 @@ func (in *inbox) change(changes *pb.AssignmentChanges) {
 
 func (in *inbox) assign(granted *pb.GroupPosition) {
 	name, start := TopicPartition{granted.GetTopic(), granted.GetPartition()}, positionOf(granted)
-	if earlier := in.holdings[name]; earlier != nil {
+	if earlier := in.holdings[name]; earlier != nil && !earlier.released {
+		in.lose(earlier)
+	} else if earlier != nil {
 		in.forget(earlier)
 	}
 	h := &holding{TopicPartition: name, topicID: granted.GetTopicId(), grant: granted.GetGrant(), stored: start}
@@ -207,7 +211,16 @@ func (in *inbox) startAt(h *holding, start position) {
 	in.lastReceipt++
 	h.received, h.consumed, h.taken, h.processed = start, start, start, start
 	h.receipt, h.replayEnd = in.lastReceipt, h.stored.offset
-	h.queue, h.retry, h.retrying = backlog{}, postponement{}, 0
+	h.queue, h.retry, h.retrying, h.deferred = backlog{}, postponement{}, 0, nil
+}
+
+func (in *inbox) lose(h *holding) {
+	if in.losses++; len(in.unexplained) < maxQueries {
+		in.unexplained = append(in.unexplained, h)
+	}
+	in.warn("lost partition %s-%d; its records from offset %d will be repeated, unless the topic was deleted or the group reset",
+		h.Topic, h.Partition, h.stored.offset)
+	in.forget(h)
 }
 
 func (in *inbox) forget(h *holding) {
@@ -286,7 +299,7 @@ func (in *inbox) forgetIfStored(h *holding) {
 
 // postpone holds a partition back until its next record is due again.
 func (in *inbox) postpone(l *loan, until postponement) {
-	if !l.void {
+	if !l.void && !(until.endsAtPause && l.holding.paused) {
 		l.holding.retry, l.holding.retrying = until, 1
 	}
 }
@@ -319,7 +332,9 @@ func (in *inbox) rewind(l *loan) {
 }
 
 func (in *inbox) pause(h *holding) {
-	h.paused = true
+	if h.paused = true; h.retry.endsAtPause {
+		h.retry, h.retrying = postponement{}, 0
+	}
 	in.interrupt(h, false)
 }
 

@@ -145,3 +145,59 @@ func TestAFullBufferPausesAllUnlessOneStuckPartitionFillsIt(t *testing.T) {
 	in.circle[0].retrying = 1
 	expectEqual(t, in.stoppedAt(t0), []bool{true, false})
 }
+
+func TestPausedPartitionsNeverStopTheOthers(t *testing.T) {
+	in := filledInbox(maxStalledBytes, 1, 0)
+	in.pause(in.circle[0])
+	expectEqual(t, in.stoppedAt(t0), []bool{true, false})
+}
+
+func TestADeferredSeekHoldsItsPartitionUntilTheLeaderAnswers(t *testing.T) {
+	in := assignedInbox()
+	in.deliver(0, 2)
+	in.requests = nil
+	in.deferSeek(in.circle[0], 7)
+	seeks := []*deferredSeek{in.circle[0].deferred}
+	expectEqual(t, in.decideSeeks(seeks, nil), nil)
+	expectEqual(t, in.decideSeeks(seeks, []*pb.OffsetResult{{Position: &pb.Position{Offset: 6}}}).Reason, "OFFSET_OUT_OF_RANGE")
+	in.expectOffsets(t)
+	expectEqual(t, in.requests, nil)
+
+	expectEqual(t, in.decideSeeks(seeks, []*pb.OffsetResult{{Position: &pb.Position{Offset: 7}}}), nil)
+	in.onResponse(&pb.ConsumeResponse{Sought: at(7)}, delivery{}, t0)
+	in.deliver(7, 8)
+	in.expectOffsets(t, 7)
+}
+
+func TestTheLagIsUnknownIfAPauseMayHideNewRecords(t *testing.T) {
+	in, later := assignedInbox(), t0.Add(time.Hour)
+	in.deliver(0, 0)
+	expectEqual(t, in.progress(in.circle[0], later).Lag, new(int64))
+	in.pause(in.circle[0])
+	in.regulate(t0)
+	expectEqual(t, in.progress(in.circle[0], later).Lag, nil)
+}
+
+func TestAListJoinsSmallResponsesUpToItsLimits(t *testing.T) {
+	for recordBytes, want := range map[int]int{1: 7, maxResponseBytes / 4: 4} {
+		in := assignedInbox()
+		for n := range int64(5) {
+			in.deliver(2*n, 2*n+2)
+			in.circle[0].queue.chunks[n].recordBytes = recordBytes
+		}
+		l := in.take(t0, 7)
+		in.extend(l, 7)
+		expectEqual(t, l.count, want)
+	}
+}
+
+func TestAPauseEndsTheAttemptsOfRun(t *testing.T) {
+	in, failed := assignedInbox(), postponement{failures: 1, due: t0.Add(time.Hour), endsAtPause: true}
+	in.deliver(0, 1)
+	l := in.take(t0, 1)
+	in.postpone(l, failed)
+	in.pause(l.holding)
+	expectEqual(t, l.holding.retry, postponement{})
+	in.postpone(l, failed)
+	expectEqual(t, l.holding.retry, postponement{})
+}

@@ -58,8 +58,11 @@ func (c *Consumer) loop(ctx context.Context, wanted form, prepare func(context.C
 		return err
 	}
 	defer c.exit()
+	if err = prepare(ctx); !isDone(err) {
+		return err // the consumer has not joined, so it may run again
+	}
 	defer func() {
-		isStop := errors.Is(err, ErrStop)
+		isStop := isOnlyStop(err)
 		last := c.end(context.WithoutCancel(ctx), isStop || (err != nil && errors.Is(err, ctx.Err())))
 		if isStop {
 			err = last
@@ -67,7 +70,7 @@ func (c *Consumer) loop(ctx context.Context, wanted form, prepare func(context.C
 			err = errors.Join(err, last)
 		}
 	}()
-	if err = prepare(ctx); err == nil {
+	if err == nil {
 		err = c.client.subscribe(ctx, c)
 	}
 	for err == nil {
@@ -173,6 +176,7 @@ func (c *Consumer) leave(ctx context.Context) {
 // group. It waits until the context ends, and at most for the [ReleaseTimeout]. The loop returns nil.
 // Inside a handler or callback, Close returns at once, and the consumer ends after that function.
 func (c *Consumer) Close(ctx context.Context) error {
+	c.subscription.locked(func(*inbox) { c.disposed = true })
 	if c.stop(ErrStop); c.isInside() {
 		return nil
 	}

@@ -115,7 +115,7 @@ func give(loans ...*loan) ([]Record, error) {
 // mayLend reports whether the application may begin records of a partition.
 func (in *inbox) mayLend(h *holding, now time.Time) bool {
 	l := in.loans[h.TopicPartition]
-	return in.live && h.announced && !h.paused && !h.revoked && !h.retry.due.After(now) && (l == nil || !l.void)
+	return in.live && h.announced && h.deferred == nil && !h.paused && !h.revoked && !h.retry.due.After(now) && (l == nil || !l.void)
 }
 
 // lend adds at most count records to the partition's loan, and returns them too.
@@ -162,6 +162,19 @@ func (in *inbox) take(now time.Time, atMost int) (l *loan) {
 		l, _ = in.lend(h, min(atMost, len(h.queue.chunks[0].entries)))
 	}
 	return l
+}
+
+// extend adds further responses to a loan, because a partition that is read near its end gets many
+// small ones. The list stays within the size of one full response.
+func (in *inbox) extend(l *loan, atMost int) {
+	for h := l.holding; h.hasRecords() && l.count < atMost; {
+		next := h.queue.chunks[0]
+		count := min(atMost-l.count, len(next.entries))
+		if l.bytes+count*next.recordBytes > maxResponseBytes {
+			return
+		}
+		in.lend(h, count)
+	}
 }
 
 // available measures what takeShares could lend.

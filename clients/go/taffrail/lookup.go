@@ -54,8 +54,9 @@ func (p *producer) park(s *submission, records []Record, now time.Time) *parked 
 		p.running.Go(func() { p.lookUp(name, search) })
 	}
 	waiting := &parked{submission: *s, since: now, lookup: search, left: make(chan struct{})}
-	for i := range records {
-		waiting.records = append(waiting.records, records[i].clone())
+	for _, r := range records {
+		r.copyBytes()
+		waiting.records = append(waiting.records, r)
 	}
 	search.parked = append(search.parked, waiting)
 	p.occupied += s.size + parkedBytes

@@ -112,14 +112,13 @@ func newSettings(options []Option) (settings, error) {
 		deliveryTimeout: 2 * time.Minute,
 		requestTimeout:  30 * time.Second,
 		connectTimeout:  10 * time.Second,
-		logger:          slog.Default(),
 	}
 	for _, option := range options {
 		if s.require(option != nil, "an option must not be nil"); option != nil {
 			option(&s)
 		}
 	}
-	s.require(s.logger != nil, "WithLogger needs a logger")
+	s.logger = cmp.Or(s.logger, slog.Default())
 	s.require(isName(s.clientID), "WithClientID needs a text in UTF-8")
 	if _, known := codecs[s.compression]; !known && s.compression != NoCompression {
 		return s, fmt.Errorf("there is no compression %d", s.compression)
@@ -218,7 +217,8 @@ func StartAt(start Start) ConsumerOption {
 
 // ManualCommit commits records only in [Consumer.Commit] and [Consumer.CommitRecord]. If the loop ends
 // by its context or by [ErrStop] with uncommitted records, the member stays for a last commit: until
-// all is committed, [Consumer.Close], the client's next member of the group, or the [ReleaseTimeout].
+// all is committed, [Consumer.Close], the client's next member, reset or deletion of the group, or the
+// [ReleaseTimeout].
 func ManualCommit() ConsumerOption { return func(s *memberSettings) { s.manual = true } }
 
 // StaticMember names the member, so that it keeps its partitions if it returns within rejoin.

@@ -41,6 +41,7 @@ type batch struct {
 	sequence          int32
 	maybeStored       bool
 	callbacks         []callback
+	waiters           []callback // callers that block; woken last, so that their next Flush finds nothing
 	callsApplication  bool
 	trace             traceHeader
 	err               *Error
@@ -397,6 +398,17 @@ func (o *outbox) expire(now time.Time) bool {
 		}
 	}
 	return stalled || o.needsEpoch
+}
+
+// isUnanswered reports whether records are due, and the broker has long been silent.
+func (o *outbox) isUnanswered(now time.Time) bool {
+	const patience = 5 * time.Second
+	for w := range o.active {
+		if now.Sub(o.heard) > patience && now.Sub(w.queue[0].created)-patience > o.settings.linger {
+			return true
+		}
+	}
+	return false
 }
 
 func (o *outbox) isOverdue(b *batch, now time.Time) bool {

@@ -78,6 +78,9 @@ type verdict struct {
 
 // judge decides about an error that follows so many failed attempts.
 func (r Retry) judge(err error, failures int) verdict {
+	if errors.Is(err, ErrStop) {
+		return verdict{action: Stop, failures: failures + 1}
+	}
 	delay := r.Backoff
 	for doubled := 0; doubled < failures && delay < maxBackoff; doubled++ {
 		delay = min(2*delay, maxBackoff)
@@ -91,4 +94,11 @@ func (r Retry) judge(err error, failures int) verdict {
 	return verdict{r.OnFailure, delay, failures + 1}
 }
 
-func isDone(outcome error) bool { return outcome == nil || errors.Is(outcome, ErrStop) }
+func isDone(outcome error) bool { return outcome == nil || isOnlyStop(outcome) }
+
+// isOnlyStop reports whether the error is ErrStop, perhaps wrapped, with no failure joined to it.
+func isOnlyStop(err error) bool {
+	var joined interface{ Unwrap() []error }
+	hasFailure := errors.As(err, &joined) && slices.ContainsFunc(joined.Unwrap(), func(part error) bool { return !isDone(part) })
+	return errors.Is(err, ErrStop) && !hasFailure
+}

@@ -185,5 +185,6 @@ func (p *pool) work(ctx context.Context, j job, worker chan job) {
 		result.err = err
 		return
 	}
+	record.copyBytes()
 	result = p.failures.after(ctx, p.handle(ctx, &record), j.failures, j.lane.loan, j.chunk, j.index)
 }

@@ -177,6 +177,9 @@ func (p *producer) report() {
 		p.wakeLine()
 		p.mu.Unlock()
 		close(b.done)
+		for _, each := range b.waiters {
+			each.call(b.result(each.index))
+		}
 	}
 }
 
@@ -184,6 +187,7 @@ func (p *producer) report() {
 func (p *producer) runCallbacks(b *batch) {
 	defer func() {
 		if cause := recover(); cause != nil {
+			b.unobserved = true // the panic may have been meant to end the program
 			stack := string(debug.Stack())
 			p.failureLog.add("panic", 1, func(count int) {
 				p.logger.Error("taffrail: a delivery callback panicked", "count", count, "panic", cause, "stack", stack)

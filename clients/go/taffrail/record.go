@@ -7,6 +7,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 	"unicode/utf8"
 
@@ -34,23 +35,20 @@ type Record struct {
 	Receipt uint64 `json:"-"`
 }
 
-// namesPartition is false for a record that was read and is forwarded as it is.
-func (r *Record) namesPartition() bool { return r.Pinned || (r.Partition != 0 && r.Topic == "") }
-
+// checkPartition accepts a record that was read and is forwarded as it is.
 func (r *Record) checkPartition() error {
-	if !r.Pinned && r.namesPartition() {
+	if !r.Pinned && r.Partition != 0 && r.Topic == "" {
 		return fmt.Errorf("taffrail: the record has Partition %d, which needs Pinned: true", r.Partition)
 	}
 	return nil
 }
 
-// clone copies the fields that are sent, with their bytes.
-func (r *Record) clone() Record {
-	copied := Record{Key: bytes.Clone(r.Key), Value: bytes.Clone(r.Value), Timestamp: r.Timestamp, Partition: r.Partition, Pinned: r.Pinned}
-	for _, header := range r.Headers {
-		copied.Headers = append(copied.Headers, Header{header.Key, bytes.Clone(header.Value)})
+// copyBytes gives the record bytes of its own, so that changes of them reach no other copy of it.
+func (r *Record) copyBytes() {
+	r.Key, r.Value, r.Headers = bytes.Clone(r.Key), bytes.Clone(r.Value), slices.Clone(r.Headers)
+	for i := range r.Headers {
+		r.Headers[i].Value = bytes.Clone(r.Headers[i].Value)
 	}
-	return copied
 }
 
 // Header is a name and a value that are stored with a record. Names may repeat.

@@ -62,6 +62,9 @@ func (c *Consumer) processFailures() (*failures, error) {
 	return &failures{consumer: c, policy: policy, patient: true}, err
 }
 
+// hasPolicy reports false for a loop that ends at the first failure.
+func (f *failures) hasPolicy() bool { return f.patient || f.consumer.settings.retry != nil }
+
 // prepare fails before the first record if the dead-letter topic is missing. It waits through an outage.
 func (f *failures) prepare(ctx context.Context) error {
 	c := f.consumer
@@ -87,7 +90,7 @@ func (f *failures) judge(ctx context.Context, err error, failed int, place []any
 		return verdict{action: Stop}
 	}
 	c.counters.failedAttempts.Add(1)
-	if c.subscription.health.note(err); f.patient || c.settings.retry != nil { // otherwise the caller gets it at once
+	if c.subscription.health.note(err); f.hasPolicy() { // otherwise the caller gets it at once
 		c.failureLog.add("", 1, func(count int) {
 			c.subscription.logger.Warn("taffrail: a handler failed", append(place, "attempt", v.failures, "count", count, "error", err)...)
 		})
@@ -104,6 +107,7 @@ func (f *failures) after(ctx context.Context, err error, failed int, l *loan, fr
 	}
 	v, isVoid := f.judge(ctx, err, failed, from.place(index)), false
 	c.subscription.locked(func(*inbox) { isVoid = l.void })
+	fate := "is skipped"
 	switch {
 	case v.action == Stop:
 		return outcome{err: err}
@@ -118,11 +122,17 @@ func (f *failures) after(ctx context.Context, err error, failed int, l *loan, fr
 		}
 		letter := Record{Key: r.Key, Value: r.Value, Headers: c.deadLetterHeaders(&r, v.failures, err)}
 		if stored, err := f.store(ctx, l, letter); !stored {
+			if failure, ok := errors.AsType[*Error](err); ok {
+				named := *failure
+				named.Message = fmt.Sprintf("cannot store the dead letter of %s-%d@%d in %s: %s", r.Topic, r.Partition, r.Offset, f.policy.DeadLetter, failure.Message)
+				err = &named
+			}
 			return outcome{failures: failed, err: err}
 		}
 		c.counters.deadLetters.Add(1)
+		fate = "is stored as a dead letter"
 	}
-	c.subscription.logger.Error("taffrail: a record has failed for good, and is skipped",
+	c.subscription.logger.Error("taffrail: a record has failed for good, and "+fate,
 		append(from.place(index), "attempts", v.failures, "dead_letter", f.policy.DeadLetter, "error", err)...)
 	return outcome{done: true}
 }

@@ -8,15 +8,22 @@ import (
 	"sync/atomic"
 	"time"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/status"
+
 	pb "taffrail.io/api/taffrail/v1"
 )
 
 // refreshInterval is the age at which figures are refreshed that traffic does not bring by itself.
 const refreshInterval = 5 * time.Second
 
+// maxQueries is the limit of one ListOffsets request.
+const maxQueries = 10_000
+
 // ClientStats is the state of a client's producer. The counters are of records, without transactions.
 type ClientStats struct {
 	// Healthy is false before a broker has answered, from about 2 s of an outage on, and after Close.
+	// It is also false once records have waited 5 s for a broker that is silent.
 	Healthy       bool   `json:"healthy"`
 	LastError     string `json:"last_error,omitempty"` // stays after a recovery
 	Sent          int64  `json:"sent"`                 // and acknowledged
@@ -32,7 +39,7 @@ func (c *Client) Stats() ClientStats {
 	defer p.mu.Unlock()
 	p.watched = true
 	stats := p.stats
-	stats.Healthy = !p.refusing && c.connection.hasAnswered() && !p.health.isDown()
+	stats.Healthy = !p.refusing && c.connection.hasAnswered() && !p.health.isDown() && !p.outbox.isUnanswered(time.Now())
 	stats.LastError = p.health.lastError()
 	return stats
 }
@@ -48,7 +55,7 @@ type ConsumerStats struct {
 	DeadLetters    int64            `json:"dead_letters"`
 	Skipped        int64            `json:"skipped"`
 	LostPartitions int64            `json:"lost_partitions"`
-	Lag            *int64           `json:"lag"` // of all partitions; nil if one is unknown
+	Lag            *int64           `json:"lag"` // of all partitions; nil if one is unknown, or there is none
 	Partitions     []PartitionStats `json:"partitions"`
 }
 
@@ -75,7 +82,7 @@ func (c *Consumer) Stats() ConsumerStats {
 	defer s.unlock()
 	s.watched = true
 	stats := ConsumerStats{
-		Healthy:        s.isMember() && c.stopping == nil && !s.health.isDown(),
+		Healthy:        s.isMember() && c.stopping == nil && s.err == nil && !s.health.isDown(),
 		LastError:      s.health.lastError(),
 		Processed:      c.counters.processed.Load(),
 		FailedAttempts: c.counters.failedAttempts.Load(),
@@ -85,12 +92,13 @@ func (c *Consumer) Stats() ConsumerStats {
 		LostPartitions: s.inbox.losses,
 		Partitions:     []PartitionStats{},
 	}
-	if s.isMember() {
+	owned := s.assignment()
+	if len(owned) > 0 {
 		stats.Lag = new(int64)
 	}
-	for _, name := range s.assignment() {
+	for _, name := range owned {
 		h := s.inbox.holdings[name]
-		each := s.inbox.progress(h)
+		each := s.inbox.progress(h, time.Now())
 		stats.Partitions, stats.Retrying = append(stats.Partitions, each), stats.Retrying+int64(h.retrying)
 		if each.Lag == nil {
 			stats.Lag = nil
@@ -101,48 +109,78 @@ func (c *Consumer) Stats() ConsumerStats {
 	return stats
 }
 
-func (in *inbox) progress(h *holding) PartitionStats {
+func (in *inbox) progress(h *holding, now time.Time) PartitionStats {
 	stats := PartitionStats{Topic: h.Topic, Partition: h.Partition, Position: h.taken.offset, Committed: h.stored.offset}
 	if l := in.loans[h.TopicPartition]; l != nil && !l.void {
 		stats.Position = l.position(l.done.Load()).offset
 	} else if !h.hasRecords() && stats.Position >= h.replayEnd {
 		stats.Position = max(stats.Position, stats.Committed) // the broker commits past markers without a delivery
 	}
-	if !h.measured.IsZero() {
+	// An old end is still right only if the broker would have delivered newer records.
+	isOutdated := now.Sub(h.measured) > 3*refreshInterval && (h.stopped || len(in.loans) > 0)
+	if !h.measured.IsZero() && !isOutdated {
 		stats.HighWatermark, stats.Lag = new(h.highWatermark), new(max(0, h.highWatermark-stats.Position))
 	}
 	return stats
 }
 
-// keepMeasuring refreshes the ends of partitions without recent responses.
+// keepMeasuring refreshes the ends of partitions without recent responses, or with a deferred seek.
 func (s *subscription) keepMeasuring(ctx context.Context) {
 	for ; ctx.Err() == nil; sleep(ctx, time.Second) {
 		var stale []*holding
 		s.locked(func(in *inbox) {
 			stale = those(in.circle, func(h *holding) bool { return s.watched && in.live && time.Since(h.measured) >= refreshInterval })
 		})
-		s.measure(ctx, stale)
+		for part := range slices.Chunk(stale, maxQueries) {
+			s.measure(ctx, part)
+		}
+		s.checkSeeks(ctx)
+		s.reportDeletions(ctx)
 	}
 }
 
-func (s *subscription) measure(ctx context.Context, holdings []*holding) {
-	const maxQueries = 10_000
-	for part := range slices.Chunk(holdings, maxQueries) {
-		s.queryEnds(ctx, part)
+// reportDeletions asks whether lost partitions still exist, because the stream names no cause.
+func (s *subscription) reportDeletions(ctx context.Context) {
+	var lost []*holding
+	s.locked(func(in *inbox) { lost, in.unexplained = in.unexplained, nil })
+	if len(lost) == 0 {
+		return
+	}
+	results, _ := s.listEnds(ctx, lost, pb.Isolation_ISOLATION_READ_COMMITTED) // the loss itself is logged already
+	reported := map[string]bool{}
+	for _, each := range results {
+		if err := fromStatus(status.FromProto(each.GetError())); err.Reason == "UNKNOWN_TOPIC" && !reported[each.GetTopic()] {
+			reported[each.GetTopic()] = true
+			s.logger.Warn("taffrail: a topic was deleted with its records; a new one of that name is read from its start", "topic", each.GetTopic())
+			s.health.note(err)
+		}
 	}
 }
 
-func (s *subscription) queryEnds(ctx context.Context, holdings []*holding) {
-	request, asked := &pb.ListOffsetsRequest{}, time.Now()
+// listEnds makes one attempt.
+func (s *subscription) listEnds(ctx context.Context, holdings []*holding, isolation pb.Isolation) (ends []*pb.OffsetResult, failure *Error) {
+	request := &pb.ListOffsetsRequest{Isolation: isolation}
 	for _, h := range holdings {
 		latest := &pb.OffsetQuery_Anchor{Anchor: pb.Anchor_ANCHOR_LATEST}
 		request.Queries = append(request.Queries, &pb.OffsetQuery{Topic: h.Topic, Partition: h.Partition, TopicId: h.topicID, At: latest})
 	}
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	failure = s.connection.use(ctx, func(ctx context.Context, channel *grpc.ClientConn) error {
+		response, err := pb.NewLogServiceClient(channel).ListOffsets(ctx, request)
+		ends = response.GetResults()
+		return err
+	})
+	return ends, failure
+}
+
+func (s *subscription) measure(ctx context.Context, holdings []*holding) {
+	asked := time.Now()
 	// After a failure, the ends are unknown. The stream reports outages.
-	response, _ := invoke(ctx, s.connection, false, pb.NewLogServiceClient, pb.LogServiceClient.ListOffsets, request)
+	results, _ := s.listEnds(ctx, holdings, pb.Isolation_ISOLATION_READ_COMMITTED)
 	s.locked(func(*inbox) {
 		for i, h := range holdings {
-			switch results := response.GetResults(); {
+			switch {
 			case h.measured.After(asked) && i < len(results):
 				h.highWatermark = max(h.highWatermark, results[i].GetPosition().GetOffset())
 			case i < len(results) && results[i].GetPosition() != nil:

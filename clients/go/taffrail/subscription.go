@@ -17,7 +17,10 @@ import (
 	pb "taffrail.io/api/taffrail/v1"
 )
 
-const leaveTimeout = 10 * time.Second
+const (
+	leaveTimeout     = 10 * time.Second
+	maxResponseBytes = 1 << 20
+)
 
 // subscription is a Consume stream that feeds an inbox, and is opened again when it breaks.
 type subscription struct {
@@ -44,7 +47,7 @@ type subscription struct {
 
 func newSubscription(c *connection, logger *slog.Logger, terms *pb.ConsumeOpen, autoCommit bool) *subscription {
 	terms.Delivery, terms.MaxMessageBytes = pb.Delivery_DELIVERY_BATCHES, maxMessageBytes
-	terms.MaxResponseBytes, terms.MaxUncommittedBytes, terms.Paced = 1<<20, 8<<20, true
+	terms.MaxResponseBytes, terms.MaxUncommittedBytes, terms.Paced = maxResponseBytes, 8<<20, true
 	terms.AcceptCompression, terms.VerifiesChecksums = accepted, true
 	return &subscription{
 		connection: c,
@@ -116,6 +119,13 @@ func (s *subscription) checkSilence() {
 	}
 }
 
+// fail needs the lock. It ends the consumer's loop with an error.
+func (s *subscription) fail(err *Error) {
+	s.err = err
+	s.health.note(err)
+	s.inbox.interruptAll()
+}
+
 func (s *subscription) isExpired() bool { return s.hasJoined && time.Since(s.answered) >= s.silence }
 
 func (s *subscription) isMember() bool { return s.hasJoined && !s.ended && !s.isExpired() }
@@ -176,9 +186,7 @@ func (s *subscription) keepStreaming(ctx context.Context) {
 			if s.ended = true; err == nil {
 				s.inbox.onLeft()
 			} else if ctx.Err() == nil {
-				s.err = err
-				s.health.note(err)
-				s.inbox.interruptAll()
+				s.fail(err)
 			}
 			s.changed.notify()
 			s.mu.Unlock()
@@ -240,6 +248,7 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 func (s *subscription) report(response *pb.ConsumeResponse) {
 	if unknown := response.GetJoined().GetUnknownTopics(); len(unknown) > 0 && !s.hasJoined {
 		s.logger.Warn("taffrail: waiting for topics that do not exist", "topics", unknown)
+		s.health.note(newError(codes.NotFound, "UNKNOWN_TOPIC", "topics %v do not exist", unknown))
 	}
 	if next := response.GetNext(); response.ExpectedOffset != nil {
 		message := "taffrail: the partition no longer has the next record"
