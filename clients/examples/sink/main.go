@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"taffrail.io/api/taffrail"
@@ -60,7 +61,8 @@ func run() error {
 
 type database struct{ *pgxpool.Pool }
 
-// positions returns the offsets at which new partitions start.
+// positions returns the offsets at which new partitions start. Each repeats its last stored record, so
+// that storePartition can compare it.
 func (db database) positions(ctx context.Context, partitions []taffrail.TopicPartition) (map[taffrail.TopicPartition]int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -72,7 +74,7 @@ func (db database) positions(ctx context.Context, partitions []taffrail.TopicPar
 			log.Print("waiting for the database: ", err)
 			return nil, taffrail.RetryLater(time.Second)
 		}
-		starts[each] = next
+		starts[each] = max(next-1, 0)
 	}
 	return starts, nil
 }
@@ -100,7 +102,8 @@ func (db database) store(ctx context.Context, records []taffrail.Record) error {
 }
 
 // storePartition locks the position, and leaves out the records below it. They were stored by another
-// member, or by an earlier attempt whose COMMIT got no answer.
+// member, or by an earlier attempt whose COMMIT got no answer. If the table has another order at
+// such an offset, the log has reused it, and the sink does not go on.
 func storePartition(ctx context.Context, tx pgx.Tx, partition int32, records []taffrail.Record) error {
 	var next int64
 	err := tx.QueryRow(ctx, `
@@ -112,15 +115,22 @@ func storePartition(ctx context.Context, tx pgx.Tx, partition int32, records []t
 	}
 	var batch pgx.Batch
 	for _, r := range records {
-		if r.Offset < next {
-			continue
-		}
 		var order struct {
 			ID       int64  `json:"id"`
 			Customer string `json:"customer"`
 		}
 		if err := json.Unmarshal(r.Value, &order); err != nil {
 			return fmt.Errorf("offset %d of partition %d is no order: %w", r.Offset, partition, err)
+		}
+		if r.Offset < next {
+			batch.Queue(`SELECT FROM orders WHERE (id, customer, partition_id, record_offset) = ($1, $2, $3, $4)`,
+				order.ID, order.Customer, partition, r.Offset).Exec(func(found pgconn.CommandTag) error {
+				if found.RowsAffected() == 0 {
+					return fmt.Errorf("offset %d of partition %d is not the stored order; if the topic was created again or truncated, correct the table positions and restart", r.Offset, partition)
+				}
+				return nil
+			})
+			continue
 		}
 		batch.Queue(`INSERT INTO orders (id, customer, partition_id, record_offset) VALUES ($1, $2, $3, $4)`, order.ID, order.Customer, partition, r.Offset)
 		next = r.Offset + 1
