@@ -23,7 +23,7 @@ INSERT = "insert into invoices (id, customer) values (%s, %s) on conflict do not
 class Order(BaseModel):
     """Order that the database can store. Any other one would hold up the invoices."""
 
-    id: int = Field(ge=0, lt=2**63)
+    id: int = Field(ge=0, lt=2**53)  # JavaScript would round a larger one
     customer: str = Field(max_length=200, pattern=r"^[^\x00]+$")
 
 
@@ -32,6 +32,7 @@ async def write_invoices(records: list[taffrail.Record]) -> None:
     try:
         database = await psycopg.AsyncConnection.connect(DATABASE_URL, connect_timeout=5)
         async with database, database.cursor() as cursor:  # one transaction
+            await cursor.execute("set local statement_timeout = '10s'")  # a table may be locked
             await cursor.executemany(INSERT, [(order.id, order.customer) for order in orders])
     except psycopg.OperationalError as error:
         logging.warning("waiting for the database: %s", error)
@@ -45,7 +46,7 @@ async def lifespan(app: FastAPI) -> AsyncIterator[dict[str, object]]:
     invoicing = asyncio.create_task(consumer.process_batches(write_invoices))
     yield {"client": client, "consumer": consumer}
     await client.close(timeout=20)  # lets the present batch finish, and commits it
-    await invoicing
+    await asyncio.wait_for(invoicing, 5)  # cancels a batch that hangs, which then comes again
 
 
 app = FastAPI(lifespan=lifespan)
