@@ -2,13 +2,16 @@
 """Tests how consumers live with the event loop and with cancellation."""
 
 import asyncio
+import threading
 import time
 import unittest
+from unittest import mock
 
 from consumer_case import NODE, ConsumerCase
 
 import taffrail.aio
 from taffrail._calls import SLICE_SECONDS
+from taffrail._subscription import Subscription
 
 
 class AioConsumerTest(ConsumerCase, unittest.IsolatedAsyncioTestCase):
@@ -104,3 +107,22 @@ class AioConsumerTest(ConsumerCase, unittest.IsolatedAsyncioTestCase):
             events, consumer = [], self.client.consume(self.topic, f"{self.topic}-{number}")
             await form()
             self.assertEqual([0, "other", 1, "other", 2], events[:5], number)
+
+    async def test_a_reader_from_latest_holds_back_later_records_and_not_the_loop(self):
+        def delayed(*arguments):
+            may_open.wait(60)
+            return consume(*arguments)
+
+        async def transact():
+            async with client.transactional_producer(self.topic).transaction() as transaction:
+                transaction.send(self.topic, "e")
+
+        may_open, consume = threading.Event(), Subscription._consume
+        self.enterContext(mock.patch.object(Subscription, "_consume", delayed))
+        self.enterContext(mock.patch("taffrail._latest._HOLD_SECONDS", 60))
+        async with taffrail.aio.connect(NODE) as client, asyncio.timeout(60):
+            records = aiter(client.read(self.topic, "latest"))
+            asyncio.get_running_loop().call_later(0.3, may_open.set)
+            await client.send(self.topic, "d")
+            await transact()
+            self.assertEqual({b"d", b"e"}, {(await anext(records)).value for _ in range(2)})

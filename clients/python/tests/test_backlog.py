@@ -2,13 +2,16 @@
 """Tests turns, flow control and callbacks of an inbox with several partitions."""
 
 import pickle
+import tracemalloc
 import unittest
 from collections import Counter
 
-from taffrail._backlog import MAX_BYTES
+from taffrail._backlog import LIMIT_BYTES, MAX_BYTES
 from taffrail._inbox import Inbox
-from taffrail._records import Record
+from taffrail._received import decode
+from taffrail._records import Record, compress
 from taffrail.v1 import group_service_pb2 as api
+from taffrail.v1.records_pb2 import RecordBatch, Records
 
 
 def at(number, offset=0, grant=1):
@@ -31,7 +34,7 @@ class BacklogTest(unittest.TestCase):
         topic, first = partition.reading.topic, partition.received.offset
         records = [Record(topic, number, first + n, None, None, (), 0, 0, 0) for n in range(count)]
         end = at(number, first + count, partition.granted.grant)
-        self.inbox.on_response(api.ConsumeResponse(next=end), records, size)
+        self.inbox.on_response(api.ConsumeResponse(next=end), records, size, size)
 
     def turn(self, count):
         chunk = self.inbox.take()
@@ -71,6 +74,28 @@ class BacklogTest(unittest.TestCase):
         self.inbox.partitions["orders", 0].resting_until = 100
         self.inbox.starve()
         self.assertEqual([1, 2], self.sent_as("resumed"))
+
+    def test_stuck_partitions_stop_the_others_at_the_limit_but_paused_ones_do_not(self):
+        self.join()
+        for number in 0, 1:
+            self.deliver(number, 10, LIMIT_BYTES // 2)
+            self.inbox.partitions["orders", number].resting_until = 100
+        self.inbox.starve()
+        self.inbox.tick(1)
+        self.assertEqual(([], 1), (self.sent_as("resumed"), len(self.inbox.warnings)))
+        self.inbox.pause(self.inbox.partitions["orders", 0])
+        self.inbox.tick(2)
+        self.assertEqual([2], self.sent_as("resumed"))
+
+    def test_batches_that_find_no_room_stay_compressed(self):
+        value = bytes(1 << 20)
+        codec, data = compress(Records(records=[{"value": value}]).SerializeToString(), "zstd")
+        batch = RecordBatch(compression=codec, records=data, record_count=1)
+        tracemalloc.start()
+        self.addCleanup(tracemalloc.stop)
+        records = decode("orders", 0, [batch] * 20, room=3 << 20)
+        self.assertLess(tracemalloc.get_traced_memory()[0], 4 << 20)
+        self.assertEqual([True] * 20, [record.value == value for record in records])
 
     def test_a_list_has_fair_shares_and_its_unfinished_records_come_again(self):
         self.join()

@@ -63,6 +63,7 @@ class ConnectingTest(unittest.TestCase):
             {"token": coroutine_function},
             {"token": str, "token_file": "token"},
             {"tls_ca_pem": "secret"},
+            {"tls_ca_pem": r"-----BEGIN CERTIFICATE-----\nsecret"},
             {"tls_key_pem": "-----BEGIN secret"},
             {"tls_ca": "-----BEGIN secret"},
         ):
@@ -87,7 +88,7 @@ class ConnectingTest(unittest.TestCase):
             lambda: client.flush(math.nan),
             lambda: client.close(-1),
             lambda: client.create_topic("t", config={"retention.ms": 5}),
-            lambda: client.reset_group("g", "latest", topic=None),
+            lambda: client.reset_group("g", "latest", topic=5),
             lambda: client.transactional_producer(None),
         )
         for number, call in enumerate(calls):
@@ -106,6 +107,26 @@ class ConnectingTest(unittest.TestCase):
         self.assertIn("dropped 3 records for topic t", str(logs.output))
         client.flush()
         self.assertEqual(["CLIENT_CLOSED"] * 3, errors)
+
+    def test_the_check_of_a_dead_letter_topic_does_not_hold_up_the_end(self) -> None:
+        client = self.connect()
+        consumer = client.consume("t", "g")
+        consumer.stop()
+        consumer.process(print, dead_letter="dead")
+        client.flush(0)
+
+    def test_no_exception_of_a_callback_holds_up_the_later_ones(self) -> None:
+        client, errors = self.connect(), [asyncio.CancelledError(), KeyboardInterrupt()]
+
+        def on_delivery(*_: object) -> None:
+            raise errors.pop()
+
+        for _ in errors:
+            client.send("t", "v", on_delivery=on_delivery)
+        with self.assertLogs("taffrail"):
+            self.assertRaises(taffrail.TaffrailError, client.close, 0)
+            client.flush(60)
+        self.assertEqual([], errors)
 
     def test_a_token_function_that_hangs_does_not_hold_up_connect(self) -> None:
         over = threading.Event()

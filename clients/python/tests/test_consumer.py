@@ -6,11 +6,14 @@ import json
 import signal
 import sys
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 from consumer_case import NODE, ConsumerCase
 
 import taffrail
+from taffrail._subscription import Subscription
 
 
 class ConsumerTest(ConsumerCase):
@@ -52,6 +55,7 @@ class ConsumerTest(ConsumerCase):
             lambda: consumer.poll(1.0),
             lambda: consumer.batches(0),
             lambda: consumer.commit([]),
+            lambda: consumer.commit(None),
             lambda: consumer.pause(self.topic, "0"),
             lambda: consumer.process(print, concurrency=0),
         ):
@@ -145,16 +149,40 @@ class ConsumerTest(ConsumerCase):
         self.assertRaisesRegex(taffrail.TaffrailError, "OFFSET_OUT_OF_RANGE", consumer.poll, 1, 60)
         self.assert_leaves_at(0)
 
-    def test_a_seek_may_reach_the_end_but_not_pass_it(self):
+    def seeking(self, offset):
         def on_assigned(_):
-            with self.assertRaisesRegex(taffrail.TaffrailError, "OFFSET_OUT_OF_RANGE"):
-                consumer.seek(self.topic, 0, 4)
-            self.assertTrue(consumer.seek(self.topic, 0, 3))
-            self.judge.send(self.topic, "d")
+            self.assertTrue(consumer.seek(self.topic, 0, offset))
 
-        with self.consume(on_assigned=on_assigned) as consumer:
-            self.assertEqual([b"d"], [each.value for each in consumer.poll(1, 60)])
-        self.assert_leaves_at(3)
+        consumer = self.consume(on_assigned=on_assigned)
+        return consumer
+
+    def test_a_seek_beyond_the_end_is_an_error_and_commits_nothing(self):
+        with self.seeking(4) as consumer, self.assertRaises(taffrail.TaffrailError) as raised:
+            consumer.poll(1, 60)
+        self.assertEqual("OFFSET_OUT_OF_RANGE", raised.exception.reason)
+        self.assert_leaves_at(0)
+
+    def test_a_seek_returns_before_its_check_and_outlasts_an_outage(self):
+        ends = [None]
+        self.enterContext(mock.patch.object(Subscription, "find_ends", lambda *_: ends[:]))
+        with self.seeking(4) as consumer:
+            while not consumer.assignment():
+                self.assertEqual([], consumer.poll(1, 0.05))
+            self.assertEqual([], consumer.poll(1, 0.05))
+            self.judge.append(self.topic, [taffrail.NewRecord(value) for value in "de"])
+            ends[0] = 5
+            self.assertEqual([b"e"], [each.value for each in consumer.poll(1, 60)])
+        self.assert_leaves_at(4)
+
+    def test_a_seek_to_the_end_is_committed_by_a_member_that_leaves_at_once(self):
+        consumer = self.consume()
+        for _ in consumer:
+            consumer.pause(self.topic, 0)  # so that it does not learn the new end
+            consumer.commit()
+            self.judge.send(self.topic, "d").result()
+            consumer.seek(self.topic, 0, 4)
+            break
+        self.assert_leaves_at(4)
 
     def test_a_pool_that_reads_ahead_is_logged(self):
         consumer = self.consume()
@@ -166,3 +194,47 @@ class ConsumerTest(ConsumerCase):
         reader = self.client.read(self.topic, "latest")
         self.judge.send(self.topic, "d").result()
         self.assertEqual(b"d", next(iter(reader)).value)
+
+    def test_the_topic_of_a_reader_from_latest_must_exist_only_at_its_loop(self):
+        topic = f"{self.topic}-later"
+        early, late = (self.client.read(topic, "latest") for _ in range(2))
+        self.assertRaisesRegex(taffrail.TaffrailError, "UNKNOWN_TOPIC", list, early)
+        self.judge.create_topic(topic, 1)
+        self.judge.send(topic, "a").result()
+        self.assertEqual(b"a", next(iter(late)).value)
+
+    def test_a_commit_at_close_leaves_out_the_last_poll(self):
+        with self.consume(auto_commit=False, on_revoked=lambda _: consumer.commit()) as consumer:
+            consumer.poll(1, 60)
+            consumer.poll(2, 60)
+        self.assert_leaves_at(1)
+
+    def test_a_dead_letter_has_the_stored_headers_and_the_cause(self):
+        def handle(record):
+            if record.offset == 3:
+                record.headers.clear()
+                consumer.stop()
+                raise OSError("outer") from KeyError("inner")
+
+        self.judge.create_topic(dead := f"{self.topic}-dead", 1)
+        self.judge.send(self.topic, "d", headers={"own": "1"})
+        consumer = self.consume()
+        consumer.process(handle, concurrency=2, attempts=1, dead_letter=dead)
+        headers = dict(next(iter(self.judge.read(dead, until_end=True))).headers)
+        self.assertEqual(b"1", headers["own"])
+        self.assertIn(b"inner", headers["taffrail-error"])
+
+    def test_a_deleted_topic_is_reported_and_has_no_lag(self):
+        with self.consume() as consumer:
+            consumer.poll(3, 60)
+            self.judge.delete_topic(self.topic)
+            deadline = time.monotonic() + 60
+            while consumer.assignment() or "deleted" not in str(consumer.stats()["last_error"]):
+                self.assertLess(time.monotonic(), deadline)
+                consumer.poll(1, 0.05)
+            self.assertIsNone(consumer.stats()["lag"])
+
+    def test_a_read_until_the_end_fails_if_its_client_closes_before(self):
+        with self.assertRaisesRegex(taffrail.TaffrailError, "CLIENT_CLOSED"):
+            for _ in self.client.read(self.topic, until_end=True):
+                self.client.close()

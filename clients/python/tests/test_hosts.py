@@ -55,6 +55,16 @@ class HostsTest(unittest.TestCase):
         """)
         self.assertIn(f"dropped 5 records for topic {self.topic}", ended.stderr)
 
+    def test_a_send_after_the_flush_at_exit_is_logged(self) -> None:
+        ended = self.run_program("""
+            import atexit; atexit.register(lambda: (client.send(TOPIC, "b"), client.close()))
+            import taffrail
+            client = taffrail.connect(NODE)
+            client.send(TOPIC, "a")
+        """)
+        self.assertIn("the program is ending", ended.stderr)
+        self.assertEqual(b"ab", self.stored())
+
     def test_greenlets_send_and_consume_and_flush_at_exit(self) -> None:
         self.run_program("""
             from gevent import monkey; monkey.patch_all()
@@ -68,6 +78,22 @@ class HostsTest(unittest.TestCase):
             client.send(TOPIC, "x")
         """)
         self.assertEqual(b"gggggx", self.stored())
+
+    def test_a_greenlet_that_closes_waits_for_the_handler_of_the_main_one(self) -> None:
+        self.client.send(self.topic, "a").result()
+        self.run_program("""
+            from gevent import monkey; monkey.patch_all()
+            import gevent, taffrail
+            client, closing = taffrail.connect(NODE), []
+            assert gevent.get_hub().threadpool.maxsize >= 1000
+            def handle(record):
+                closing.append(gevent.spawn(client.close))
+                gevent.sleep(0.1)
+                client.send(TOPIC, "b")
+            client.consume(TOPIC, TOPIC).process(handle)
+            gevent.joinall(closing, raise_error=True)
+        """)
+        self.assertEqual(b"ab", self.stored())
 
     def test_with_gevent_a_child_of_an_open_client_is_refused(self) -> None:
         ended = self.run_program("""

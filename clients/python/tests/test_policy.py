@@ -19,6 +19,11 @@ class PolicyTest(unittest.TestCase):
         self.assertEqual((1, 0), policy.decide(1, RetryLater(0)))
         self.assertEqual((2, None), policy.decide(1, OSError()))
 
+    def test_a_wrapped_request_for_later_spends_no_attempt(self):
+        wrapped = OSError()
+        wrapped.__cause__ = ExceptionGroup("tasks", [wrapped, RetryLater(7)])
+        self.assertEqual((0, 7), Policy.of("skip", 1, 1, None).decide(0, wrapped))
+
     def test_contradictions_are_refused(self):
         for options in (
             ("dead_letter", None, 1, None),

@@ -7,6 +7,7 @@ import uuid
 
 import taffrail
 from taffrail import TaffrailError
+from taffrail._latest import Searches
 from taffrail._transactions import Transaction, Writer
 from taffrail._waiting import Process, run
 from taffrail.v1 import transaction_service_pb2 as api
@@ -17,6 +18,7 @@ SILENCE = TaffrailError("no answer", "UNAVAILABLE", maybe_stored=True)
 
 class ScriptedConnection:
     forks = Process.forks
+    searches = Searches(120)
 
     def __init__(self, *answers):
         self.answers = [api.OpenWriterResponse(writer={"producer_id": -7}), *answers]

@@ -32,7 +32,8 @@ class Activity:
 
     def is_awaited(self) -> bool:
         runner = self._runner
-        is_alive = runner.is_alive() if isinstance(runner, threading.Thread) else not runner.done()
+        # gevent replaces the class Thread, and the main thread is no instance of the new one.
+        is_alive = not runner.done() if asyncio.isfuture(runner) else runner.is_alive()
         return is_alive and not self.ended and not self.is_closing
 
 

@@ -4,6 +4,7 @@
 import asyncio
 import contextlib
 from collections.abc import AsyncIterator, Callable
+from types import EllipsisType
 from typing import Self
 
 from taffrail import _checks
@@ -16,10 +17,8 @@ from taffrail._members import Controls
 from taffrail._policy import OnFailure
 from taffrail._producer import Producer
 from taffrail._records import Record
-from taffrail._waiting import run, run_async
+from taffrail._waiting import run_async
 from taffrail._workers import Tasks
-
-_PIN_SECONDS = 2  # `read` is no coroutine, so it blocks the event loop to find "latest"
 
 
 class Reader:
@@ -29,9 +28,10 @@ class Reader:
         feed.is_async = True
         self._feed = feed
         self._producer = producer  # the client ends when that is collected
-        run(feed.pin_start(_PIN_SECONDS))
+        feed.attach(self)
 
     async def __aenter__(self) -> Self:
+        await run_async(self._feed.await_start())
         self._feed.hold()
         return self
 
@@ -43,7 +43,7 @@ class Reader:
 
     def batches(self, max_records: int | None = None) -> AsyncIterator[list[Record]]:
         if max_records is not None:
-            _checks.integer("max_records", max_records, lowest=1)
+            max_records = _checks.limit("max_records", max_records)
         return Lists(self._feed, self, max_records)
 
     async def close(self) -> None:
@@ -71,12 +71,12 @@ class Consumer(Reader, Controls):
 
     async def poll(self, max_records: int = 500, timeout: float = 1.0) -> list[Record]:
         _checks.integer("max_records", max_records, lowest=1)
-        _checks.seconds("timeout", timeout)
+        timeout = _checks.seconds("timeout", timeout)
         async with self._loop(stays_open=True):
             await asyncio.sleep(0)  # first, because a cancellation must not lose the list
             return await perform_async(self._feed.poll(max_records, timeout))
 
-    async def commit(self, record: Record | None = None) -> bool:
+    async def commit(self, record: Record | EllipsisType = ...) -> bool:
         return await run_async(self._feed.commit(record))
 
     async def process(
@@ -117,7 +117,7 @@ class Consumer(Reader, Controls):
         dead_letter: str | None = None,
     ) -> None:
         _checks.integer("max_records", max_records, lowest=1)
-        _checks.seconds("max_wait", max_wait)
+        max_wait = _checks.seconds("max_wait", max_wait)
         retries = self._retries(
             "process_batches", handler, on_failure, attempts, backoff, dead_letter
         )

@@ -4,15 +4,18 @@
 import asyncio
 import contextlib
 import time
-from collections.abc import Iterator
-from typing import Any, Self
+from collections.abc import AsyncGenerator, Iterator
+from typing import Any, TypeVar
 
 from taffrail._activity import Activity
 from taffrail._backlog import TURN_SECONDS
 from taffrail._calls import SLICE_SECONDS, Work, current_task, perform_async
 from taffrail._feed import Feed
+from taffrail._outage import LOG
 from taffrail._partition import Chunk
 from taffrail._records import Record
+
+T = TypeVar("T")
 
 _CLOSING: set[asyncio.Task[None]] = set()  # an event loop has only weak references to its tasks
 
@@ -68,6 +71,8 @@ class _Loop:
         activity, self._activity, self._is_over = self._activity, None, True
         if activity:
             await self._end(activity)
+        elif self._cancelled:
+            await perform_async(self.feed.close_if_idle())
 
     def abandon(self) -> None:
         """Called on any thread when the application has dropped the iterator, as `break` does."""
@@ -76,25 +81,49 @@ class _Loop:
         with contextlib.suppress(RuntimeError):  # the event loop is closed
             if self._activity and (closing := self.feed.end(self._activity)):
                 self._event_loop.call_soon_threadsafe(_in_background, closing)
-            elif self._cancelled:
-                self._event_loop.call_soon_threadsafe(_close_after, self._cancelled, self.feed)
+            elif self._cancelled and self.feed.is_idle():
+                self.feed.deserter = self._cancelled
+                self._event_loop.call_soon_threadsafe(_watch, self._cancelled, self.feed)
 
 
-def _close_after(task: asyncio.Task[Any], feed: Feed) -> None:
-    """Makes a member leave with its task. After a mere time-out, that may begin another loop."""
-    if feed.watched_task is not task:
-        feed.watched_task = task
-        task.add_done_callback(lambda _: _in_background(feed.close_if_idle()))
+def _watch(task: asyncio.Task[Any], feed: Feed) -> None:
+    """Closes a feed whose `async for` was cancelled, unless another loop begins in time."""
+
+    def end_watch() -> None:
+        timer.cancel()
+        task.remove_done_callback(close)
+
+    def close(_: object = None) -> None:
+        end_watch()
+        if feed.deserter is task and feed.is_idle():
+            if not task.done():
+                LOG.warning(
+                    "%s closes, because no loop has followed its time-out within %g s. "
+                    "To keep it open, use it in `async with`",
+                    feed.subscription.name,
+                    feed.release_seconds,
+                )
+            _in_background(feed.close_if_idle())
+
+    if feed.end_watch:
+        feed.end_watch()
+    feed.end_watch = end_watch
+    timer = task.get_loop().call_later(feed.release_seconds, close)
+    task.add_done_callback(close)
 
 
-class _Iterator:
+class _Iterator(AsyncGenerator[T, None]):
     def __init__(self, feed: Feed, reader: object) -> None:
         self._loop = _Loop(feed)
         self._reader = reader  # which keeps its client open
         self._chunk: Chunk | None = None
 
-    def __aiter__(self) -> Self:
-        return self
+    async def asend(self, value: None) -> T:
+        return await self.__anext__()
+
+    async def athrow(self, kind: Any, value: Any = None, traceback: Any = None) -> T:  # noqa: ANN401
+        await self.aclose()
+        raise value if isinstance(value, BaseException) else kind
 
     async def aclose(self) -> None:
         self._chunk = None
@@ -104,7 +133,7 @@ class _Iterator:
         self._loop.abandon()
 
 
-class Records(_Iterator):
+class Records(_Iterator[Record]):
     _records: Iterator[Record]
     _slice_end: float
 
@@ -129,7 +158,7 @@ class Records(_Iterator):
         return next(self._records)
 
 
-class Lists(_Iterator):
+class Lists(_Iterator[list[Record]]):
     def __init__(self, feed: Feed, reader: object, max_records: int | None) -> None:
         super().__init__(feed, reader)
         self._max_records = max_records

@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from taffrail._partition import Chunk, Partition
 
 TURN_SECONDS = 0.25  # after which a part of a response is committed, and another partition is next
-MAX_BYTES = 32 << 20
+MAX_BYTES = 32 << 20  # after decompression; exceeded only while the application lacks records
+LIMIT_BYTES = 128 << 20  # as stored; holds even then
 
 
 class Backlog:
@@ -31,19 +32,20 @@ class Backlog:
 
     def _count(self, chunk: Chunk) -> None:
         chunk.partition.buffered += len(chunk.records)
+        chunk.partition.stored_size += chunk.stored_size
         self.size += chunk.size
         self._turns[chunk.partition] = None
 
     def drop(self, partition: Partition) -> None:
         self.size -= sum(chunk.size for chunk in partition.buffer)
         partition.buffer.clear()
-        partition.buffered = 0
+        partition.buffered = partition.stored_size = 0
         self._turns.pop(partition, None)
 
     def ready(self) -> Iterator[Partition]:
         """Yields the partitions whose records the application may get, the next one first."""
         for each in self._turns:
-            if each.announced and not each.paused and each.resting_until <= self.now:
+            if each.announced and not each.is_held_back() and each.resting_until <= self.now:
                 yield each
 
     def available(self) -> int:
@@ -64,6 +66,7 @@ class Backlog:
         chunk = partition.buffer.popleft()
         count = len(chunk.records)
         partition.buffered -= count
+        partition.stored_size -= chunk.stored_size
         self.size -= chunk.size
         del self._turns[partition]
         if max_records is not None and max_records < count:
@@ -87,6 +90,11 @@ class Backlog:
                 missing -= len(chunk.records)
                 room -= chunk.size
         return chunks
+
+    def is_at_limit(self) -> bool:
+        """Leaves out paused partitions, because a program may await others before it resumes."""
+        sizes = (each.stored_size for each in self._turns if not each.paused)
+        return self.size >= MAX_BYTES and sum(sizes) >= LIMIT_BYTES
 
     def has_enough(self, partition: Partition, is_starved: bool) -> bool:
         """Returns whether the broker should pause a partition, which frees its part of the window.

@@ -11,18 +11,24 @@ from collections.abc import Callable, Generator
 from concurrent import futures
 from typing import Any, TypeAlias, TypeVar, cast
 
+from taffrail._outage import LOG
+from taffrail._results import refuse_unfinished
 from taffrail._waiting import Steps, Wait, block, result_of, run_async
 
 T = TypeVar("T")
 
 SLICE_SECONDS = 0.01  # after which a task gives way to the others
+_MAX_CONTEXTS = 100
 
 
 class Call:
-    __slots__ = ("argument", "error", "function", "result")
+    __slots__ = ("argument", "error", "function", "is_lenient", "result")
 
-    def __init__(self, function: Callable[[Any], object], argument: object) -> None:
+    def __init__(
+        self, function: Callable[[Any], object], argument: object, is_lenient: bool = False
+    ) -> None:
         self.function, self.argument = function, argument
+        self.is_lenient = is_lenient  # for `run`, whose programs rely on fewer checks
         self.result: object = None
         self.error: Exception | None = None
 
@@ -48,16 +54,6 @@ def check_function(name: str, function: object, is_async: bool) -> None:
         raise TypeError(f"{name} must take one argument: {error}") from None
 
 
-def _refuse_unfinished(result: object) -> None:
-    if inspect.iscoroutine(result):
-        result.close()
-    if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
-        raise TypeError(
-            f"a handler or callback has returned a {type(result).__name__} instead of doing its "
-            "work. Finish the work before returning; `await` needs a client of taffrail.aio"
-        )
-
-
 def perform(work: Work[T]) -> T:
     try:
         while True:
@@ -68,9 +64,11 @@ def perform(work: Work[T]) -> T:
             try:
                 step.result = step.function(step.argument)
             except Exception as error:
+                if _arose_from(KeyboardInterrupt, error):
+                    raise KeyboardInterrupt from error
                 step.error = error
             if step.result is not None:
-                _refuse_unfinished(step.result)
+                refuse_unfinished(step.result, False, step.is_lenient)
     except StopIteration as end:
         return cast(T, end.value)
     finally:
@@ -79,6 +77,7 @@ def perform(work: Work[T]) -> T:
 
 async def perform_async(work: Work[T], slice_seconds: float = SLICE_SECONDS) -> T:
     until = time.monotonic() + slice_seconds
+    cancelling = task.cancelling if (task := current_task()) else lambda: 0
     try:
         while True:
             step = next(work)
@@ -88,17 +87,39 @@ async def perform_async(work: Work[T], slice_seconds: float = SLICE_SECONDS) -> 
             if time.monotonic() > until:
                 await asyncio.sleep(0)
                 until = time.monotonic() + slice_seconds
+            requests = cancelling()
             try:
                 result = step.function(step.argument)
                 step.result = await result if inspect.isawaitable(result) else result
+            except asyncio.CancelledError as error:
+                if cancelling() or step.is_lenient:
+                    if not cancelling():
+                        LOG.warning("run() ends, because its handler was cancelled", exc_info=True)
+                    raise
+                step.error = RuntimeError("a task or future that it awaited was cancelled")
+                step.error.__cause__ = error
             except Exception as error:
+                # Before Python 3.13, a failed TaskGroup can raise that count too.
+                if cancelling() > requests and _arose_from(asyncio.CancelledError, error):
+                    raise asyncio.CancelledError from error
                 step.error = error
             if step.result is not None:
-                _refuse_unfinished(step.result)
+                refuse_unfinished(step.result, True, step.is_lenient)
     except StopIteration as end:
         return cast(T, end.value)
     finally:
         work.close()
+
+
+def _arose_from(kind: type[BaseException], error: BaseException | None) -> bool:
+    """Returns whether an error is from the clean-up after an interruption, and so no attempt."""
+    if isinstance(error, ExceptionGroup):
+        return all(_arose_from(kind, each) for each in error.exceptions)
+    for _ in range(_MAX_CONTEXTS):
+        if error is None or isinstance(error, (kind, TimeoutError)):  # `wait_for` cancels too
+            break
+        error = error.__context__
+    return isinstance(error, kind)
 
 
 def current_task() -> asyncio.Task[Any] | None:

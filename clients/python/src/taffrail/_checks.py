@@ -4,8 +4,10 @@
 import inspect
 import math
 import numbers
+import sys
 import time
 import types
+from decimal import Decimal
 
 _LAZY = inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 
@@ -14,19 +16,19 @@ def _wrong_type(name: str, expected: str, value: object) -> TypeError:
     return TypeError(f"{name} must be {expected}, but is of type {type(value).__name__}")
 
 
-def seconds(name: str, value: object, zero: bool = True) -> None:
-    if isinstance(value, bool) or not isinstance(value, numbers.Real):
+def seconds(name: str, value: object, zero: bool = True) -> float:
+    if value is True or not isinstance(value, numbers.Real | Decimal):
         raise _wrong_type(name, "a number of seconds", value)
     if not (float(value) > 0 or (zero and float(value) == 0)):  # also refuses NaN
         raise ValueError(f"{name} must be {'at least 0' if zero else 'positive'}, but is {value}")
+    return float(value)
 
 
 def deadline(timeout: float | None) -> float:
     """Returns the monotonic time at which a call's timeout ends. None never ends."""
     if timeout is None:
         return math.inf
-    seconds("timeout", timeout)
-    return time.monotonic() + timeout
+    return time.monotonic() + seconds("timeout", timeout)
 
 
 def integer(name: str, value: object, lowest: int = 0) -> None:
@@ -36,16 +38,31 @@ def integer(name: str, value: object, lowest: int = 0) -> None:
         raise ValueError(f"{name} must be at least {lowest} and below 2**63, but is {value}")
 
 
-def flag(name: str, value: object) -> None:
-    if value not in (True, False):
+def limit(name: str, value: object) -> int:
+    """Returns an upper limit as an int. It may be written as 64e6, or as math.inf for none."""
+    if isinstance(value, bool) or not isinstance(value, numbers.Real | Decimal):
+        raise _wrong_type(name, "a number", value)
+    if not float(value) >= 1:
+        raise ValueError(f"{name} must be at least 1, but is {value}")
+    return int(min(float(value), sys.maxsize))
+
+
+def flag(name: str, value: object) -> bool:
+    """Returns the truth of any value, but refuses a text that means the opposite."""
+    if isinstance(value, str) and value.strip().lower() in ("0", "false", "n", "no", "off"):
         raise _wrong_type(name, "True or False", value)
+    return bool(value)
 
 
-def text(name: str, value: object, empty: bool = False) -> None:
+def text(name: str, value: object, empty: bool = False) -> str:
+    """Returns a plain str. Like protobuf, it takes UTF-8 too, such as a topic from a header."""
+    if isinstance(value, bytes):
+        value = value.decode()
     if not isinstance(value, str):
         raise _wrong_type(name, "a str", value)
     if not value and not empty:
         raise ValueError(f"{name} must not be empty")
+    return str.__str__(value)
 
 
 def plain_function(name: str, value: object) -> None:

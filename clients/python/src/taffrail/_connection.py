@@ -13,6 +13,7 @@ import grpc
 from taffrail import _errors
 from taffrail._credentials import Credentials
 from taffrail._errors import TaffrailError
+from taffrail._latest import Searches
 from taffrail._profile import Profile
 from taffrail._settings import Settings
 from taffrail._waiting import Process, Steps, in_thread, result_of
@@ -51,7 +52,7 @@ class Connection:
     def __init__(self, profile: Profile, settings: Settings) -> None:
         self.headers: Metadata = ()
         self.forks = Process.forks
-        self.client_id = settings.client_id
+        self.searches = Searches(settings.delivery_timeout)
         self.greeted = False
         self.failure: TaffrailError | None = None  # until a broker answers again
         self._profile = profile

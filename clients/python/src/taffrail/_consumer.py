@@ -5,6 +5,7 @@ import contextlib
 import inspect
 import time
 from collections.abc import Callable, Iterator
+from types import EllipsisType
 from typing import Self
 
 from taffrail import _checks
@@ -30,7 +31,8 @@ class Reader:
     def __init__(self, feed: Feed, producer: Producer) -> None:
         self._feed = feed
         self._producer = producer  # the client ends when that is collected
-        run(feed.pin_start(feed.subscription.request_timeout))
+        feed.attach(self)
+        run(feed.await_start())
 
     def __enter__(self) -> Self:
         self._feed.hold()
@@ -70,7 +72,7 @@ class Reader:
                 1,000, because the output of a list must fit into one request.
         """
         if max_records is not None:
-            _checks.integer("max_records", max_records, lowest=1)
+            max_records = _checks.limit("max_records", max_records)
         return self._batches(max_records)
 
     def _batches(self, max_records: int | None) -> Iterator[list[Record]]:
@@ -116,11 +118,11 @@ class Consumer(Reader, Controls):
         no records, and ends the consumer.
         """
         _checks.integer("max_records", max_records, lowest=1)
-        _checks.seconds("timeout", timeout)
+        timeout = _checks.seconds("timeout", timeout)
         with self._loop(stays_open=True):
             return perform(self._feed.poll(max_records, timeout))
 
-    def commit(self, record: Record | None = None) -> bool:
+    def commit(self, record: Record | EllipsisType = ...) -> bool:
         """Commits all records that were yielded, and waits until the group has stored that.
 
         Partitions that this member has lost are left out; their next owner repeats the records.
@@ -188,7 +190,7 @@ class Consumer(Reader, Controls):
         is repeated as in `process`. Before "dead_letter" or "skip", each record is tried alone.
         """
         _checks.integer("max_records", max_records, lowest=1)
-        _checks.seconds("max_wait", max_wait)
+        max_wait = _checks.seconds("max_wait", max_wait)
         retries = self._retries(
             "process_batches", handler, on_failure, attempts, backoff, dead_letter
         )

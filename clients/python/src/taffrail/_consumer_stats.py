@@ -7,8 +7,10 @@ from typing import TypedDict
 from taffrail._partition import Partition
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, start_thread
+from taffrail.v1.log_service_pb2 import ISOLATION_READ_COMMITTED
 
 _REFRESH_SECONDS = 5
+_STALE_SECONDS = 30
 
 
 class PartitionStats(TypedDict):
@@ -33,7 +35,7 @@ class ConsumerStats(TypedDict):
     dead_letters: int
     skipped: int
     lost_partitions: int
-    lag: int | None  # None while that of any partition is unknown
+    lag: int | None  # None without partitions, and while that of any is unknown
     partitions: list[PartitionStats]
 
 
@@ -55,7 +57,7 @@ class Monitor:
                 start_thread("lag", self._keep_refreshing)
             partitions = [self._describe(each) for each in assigned]
             lags = [each["lag"] for each in partitions if each["lag"] is not None]
-            is_known = subscription.is_healthy() and len(lags) == len(partitions)
+            is_known = subscription.is_healthy() and 0 < len(lags) == len(partitions)
             finished = self.finished + (inbox.current.done if inbox.current else 0)
             return ConsumerStats(
                 healthy=subscription.is_healthy(),
@@ -72,6 +74,8 @@ class Monitor:
 
     def _describe(self, partition: Partition) -> PartitionStats:
         inbox, end = self._subscription.inbox, partition.high_watermark
+        if time.monotonic() - partition.high_watermark_time > _STALE_SECONDS:
+            end = None  # as at the first call, for a partition that has long been paused
         reached = partition.processed if inbox.auto_commit else partition.given
         if (chunk := inbox.current) and chunk.reading is partition.reading:
             reached = chunk.position(chunk.done)
@@ -98,7 +102,7 @@ class Monitor:
             quiet = [each for each in partitions if now - each.high_watermark_time > 1]
         if not subscription.is_live():
             return
-        ends = subscription.find_ends(quiet)
+        ends = subscription.find_ends(quiet, ISOLATION_READ_COMMITTED)
         with subscription.lock:
             for each, end in zip(quiet, ends, strict=True):
                 if each.high_watermark_time < now:

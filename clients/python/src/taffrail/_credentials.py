@@ -23,7 +23,7 @@ _IN_MEMORY = {
     "token_file": "token",
 }
 _TOKEN = re.compile(rb"\A\s*[!-~]+\s*\Z")
-_PEM = re.compile(rb"-----BEGIN ")
+_PEM = re.compile(rb"-----BEGIN (?![A-Z ]+-----\\n)")  # not with escaped line breaks
 _MAX_HUNG_CALLS = 8
 _WARNING_SECONDS = 60
 

@@ -12,7 +12,7 @@ from taffrail._backlog import MAX_BYTES
 from taffrail._calls import Call, Work
 from taffrail._feed import Feed
 from taffrail._partition import Chunk, Partition, TopicPartition
-from taffrail._records import Record
+from taffrail._records import Record, for_attempt
 from taffrail._retries import Retries
 from taffrail._scheduler import Job, Scheduler
 
@@ -28,7 +28,7 @@ class _Lane:
     chunks: deque[Chunk] = field(default_factory=deque)
 
     def is_open(self) -> bool:
-        return self.chunks[0].is_wanted() and not self.chunks[0].partition.paused
+        return self.chunks[0].is_wanted() and not self.chunks[0].partition.is_held_back()
 
 
 class Dispatcher:
@@ -138,7 +138,7 @@ class Dispatcher:
             return lane.scheduler, chunk, job
 
     def _handle(self, scheduler: Scheduler, chunk: Chunk, job: Job) -> Work[None]:
-        call = Call(self._handler, job.record)
+        call = Call(self._handler, for_attempt(job.record))
         is_done, delay = False, None
         try:
             yield call
@@ -200,7 +200,9 @@ class Dispatcher:
         # Otherwise a callback is running, or handlers from before a loss or seek.
         is_open = lane.is_open() if lane.chunks else not partition.busy
         while is_open and partition.buffer and (wanted := lane.scheduler.wanted()):
-            if self._size >= MAX_BYTES and len(lane.scheduler) >= self._concurrency:
+            if self._size >= MAX_BYTES:
+                wanted = self._concurrency - len(lane.scheduler)
+            if wanted <= 0:
                 break
             chunk = self._inbox.backlog.take(partition, min(wanted, _REFILL_RECORDS))
             self._inbox.lend([chunk])

@@ -111,4 +111,7 @@ def from_call(failure: grpc.RpcError, address: str) -> TaffrailError:
     for trailer in failure.trailing_metadata() or ():
         if trailer.key == "grpc-status-details-bin":
             return from_status(status_pb2.Status.FromString(trailer.value))
-    return TaffrailError(f"{address}: {failure.details()}", failure.code().name)
+    message = f"{address}: {failure.details()}"
+    if "Failed to create security handshaker" in message:
+        message += "; check that the TLS options are valid PEM, and the key fits the certificate"
+    return TaffrailError(message, failure.code().name)

@@ -5,20 +5,23 @@ import contextlib
 import math
 import sys
 import time
+import weakref
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from itertools import chain
+from types import EllipsisType
 from typing import Any, TypeVar
 
 from taffrail._activity import Activity
 from taffrail._backlog import TURN_SECONDS
-from taffrail._calls import Call, Work
+from taffrail._calls import Call, Work, current_task, perform
 from taffrail._consumer_stats import Monitor
+from taffrail._errors import TaffrailError
 from taffrail._inbox import Event
 from taffrail._outage import LOG
 from taffrail._partition import Chunk, Partition
-from taffrail._policy import RetryLater
+from taffrail._policy import RetryLater, find
 from taffrail._records import Record
-from taffrail._starts import start_at
+from taffrail._starts import Seeks, start_at
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, Steps, run, start_thread
 from taffrail.v1.log_service_pb2 import ANCHOR_LATEST
@@ -27,6 +30,7 @@ T = TypeVar("T")
 
 _TRANSACTION_RECORDS = 1_000
 _RELEASE_SECONDS = 60  # the broker's default
+_SEEK_SECONDS = 10  # for which leaving waits
 
 
 class Feed:
@@ -41,12 +45,15 @@ class Feed:
         self.subscription = subscription
         self.callbacks = callbacks
         self.monitor = Monitor(subscription)
+        self.seeks = Seeks(subscription)
         self.is_async = False
         self.is_concurrent = False
-        self.watched_task: object = None  # whose end closes it
+        self.deserter: object = None  # task whose `async for` was cancelled, until the next loop
+        self.end_watch: Callable[[], None] | None = None  # cancels the wait for that task
         self._inbox, self._lock = subscription.inbox, subscription.lock
         self._registry = registry
-        self._release_seconds = (
+        self._owner: weakref.ref[object] | None = None
+        self.release_seconds = (
             subscription.terms.membership.release_timeout_ms / 1000 or _RELEASE_SECONDS
         )
         self._activities: set[Activity] = set()
@@ -58,6 +65,7 @@ class Feed:
         self._is_finished = False  # no loop may begin
         self._is_lingering = False  # stopped, and a member only for the last commit
         self._is_closed = False
+        self._is_cut_short = False
 
     # The beginning
 
@@ -83,6 +91,7 @@ class Feed:
             if any(each.busy for each in self._inbox.partitions.values()):
                 self._fail()  # Ctrl-C has hit a list on its way, so going on would skip records
                 raise self.subscription.closed()
+            self.deserter = None
             self._loop = loop = self.enter()
             return loop
 
@@ -97,28 +106,41 @@ class Feed:
             self._activities.discard(activity)
             self.subscription.changed.notify()
 
-    def _join(self) -> Steps[None]:
+    def _join(self) -> Work[None]:
         self._registry.add(self)
+        group = self.subscription.group
         for other in list(self._registry):
-            if other._is_lingering and other.subscription.group == self.subscription.group:
-                yield from other._leave()
+            if group and other.subscription.group == group and other.is_left_behind():
+                yield from other.close()
 
-    def pin_start(self, seconds: float) -> Steps[None]:
-        """Waits until a reader knows where "latest" is, so that it misses no later record."""
+    def is_left_behind(self) -> bool:
+        """Returns whether `stop`, or a time-out of the calling task, has ended its last loop."""
+        is_deserted = self.deserter is not None and self.deserter is current_task()
+        return self._is_lingering or (is_deserted and self.is_idle())
+
+    def attach(self, reader: object) -> None:
+        """Ties the feed to the application's object, and begins to find where "latest" is."""
+        if not self.callbacks:  # they must run in the application's loop
+            self._owner = weakref.ref(reader, self._on_dropped)
         terms = self.subscription.terms.reader
-        if terms.start.anchor != ANCHOR_LATEST or terms.until_end:
-            return
-        Process.require(self.subscription.connection.forks)
-        deadline = time.monotonic() + seconds
-        self._registry.add(self)
-        self.subscription.start()
+        if terms.start.anchor == ANCHOR_LATEST and not terms.until_end:
+            Process.require(self.subscription.connection.forks)
+            self._registry.add(self)
+            self.subscription.start_search()
+
+    def _on_dropped(self, _: object) -> None:
+        if self in self._registry and not self._is_finished and not self._is_unreachable():
+            with contextlib.suppress(RuntimeError):  # the program is ending
+                start_thread("close", lambda: perform(self.close_if_idle()))
+
+    def await_start(self) -> Steps[None]:
+        """Waits until a reader knows where "latest" is, so that it misses no later record."""
+        deadline = time.monotonic() + self.subscription.request_timeout
         while (left := deadline - time.monotonic()) > 0:
-            with self._lock:
-                if self._inbox.partitions or self.subscription.over.is_set():
-                    return
-                wait = self.subscription.changed.wait(left)
+            wait = self.subscription.changed.wait(left)
+            if self.subscription.search is None:
+                return
             yield wait
-        LOG.warning("%s misses the records until a broker answers", self.subscription.name)
 
     # Records
 
@@ -138,10 +160,13 @@ class Feed:
                 now, self._wake_time = time.monotonic(), math.inf
                 inbox.tick(now)
                 self._finish_chunk()
+                if subscription.stopping and self._is_cut_short:
+                    message = "the client was closed before the reader reached the end"
+                    raise TaffrailError(message, "FAILED_PRECONDITION", "CLIENT_CLOSED")
                 if subscription.stopping:
                     return None
-                if subscription.error:
-                    raise subscription.error
+                if error := subscription.error or self.seeks.refusal:
+                    raise error
                 if (event := inbox.next_event()) is None:
                     if (found := look(now)) is not None or subscription.over.is_set():
                         return found
@@ -242,31 +267,36 @@ class Feed:
 
     def _return_polled(self, is_done: bool) -> None:
         chunks, self._polled = self._polled, []
-        if is_done or not self._inbox.auto_commit:
+        if is_done:
             for chunk in chunks:
                 chunk.done = chunk.given
                 self.monitor.finished += chunk.done
             self._inbox.advance(chunks)
         self._inbox.take_back(chunks)
 
-    def commit(self, record: Record | None) -> Steps[bool]:
+    def commit(self, record: Record | EllipsisType) -> Steps[bool]:
         subscription = self.subscription
         subscription.refuse_with_transactions("commit")
         Process.require(subscription.connection.forks)
-        if record is not None and not isinstance(record, Record):
+        if record is not ... and not isinstance(record, Record):
             raise TypeError(f"commit() takes one Record, not {type(record).__name__}")
         if subscription.is_reentered():
             raise RuntimeError("commit() cannot wait in a signal handler. Call stop() there")
+        if not (yield from self.seeks.settle(time.monotonic() + subscription.request_timeout)):
+            raise TaffrailError("no broker has confirmed the offset of seek()", "DEADLINE_EXCEEDED")
         with self._lock:
             if self.is_concurrent and not (self._callback and self._callback.includes_caller()):
                 raise ValueError(
                     "commit() would cover unfinished records. process() commits by itself"
                 )
-            if self._is_closed or subscription.error:
-                raise subscription.error or subscription.closed()
-            if subscription.over.is_set() and record is None and self._inbox.has_stored_all():
-                return True  # after `stop`, it had no reason to stay
-            wanted = self._inbox.commit_record(record) if record else self._inbox.commit()
+            if error := subscription.error or self.seeks.refusal:
+                raise error
+            has_ended = self._is_closed or subscription.over.is_set()
+            if has_ended and record is ... and self._inbox.has_stored_all():
+                return True
+            if self._is_closed:
+                raise subscription.closed()
+            wanted = self._inbox.commit() if record is ... else self._inbox.commit_record(record)
         is_stored = wanted is not None and (yield from subscription.confirm(wanted))
         if self._is_lingering and not self._awaits_commit():
             yield from self._leave()
@@ -279,8 +309,8 @@ class Feed:
         try:
             if function := self.callbacks.get(event):
                 yield (call := Call(function, [each.key for each in partitions]))
-                if event == "on_assigned" and isinstance(call.error, RetryLater):
-                    seconds = 1 if call.error.seconds is None else call.error.seconds
+                if event == "on_assigned" and (later := find(RetryLater, call.error)):
+                    seconds = 1 if later.seconds is None else later.seconds
                     self._postpone(partitions, seconds)
                 elif call.error is not None:
                     raise call.error
@@ -318,24 +348,40 @@ class Feed:
             return None
         is_stopped = is_stopping and not self._is_finished
         self._is_finished |= is_stopping or not self._is_held
-        self.suspend(loop)
+        # With asyncio, closing begins later. A `commit` right after `break` covers the last record.
+        self.suspend(loop, keeps_chunk=self.is_async and not self._is_held)
         return None if self._is_held else self._close(math.inf, is_stopped)
 
-    def suspend(self, loop: Activity) -> None:
+    def suspend(self, loop: Activity, keeps_chunk: bool = False) -> None:
         """Ends a loop, and lets another one begin."""
         if self._is_unreachable():
             return
         is_reentered = self.subscription.is_reentered()
         with self._lock, self._whole():
-            if not is_reentered:
+            if not is_reentered and not keeps_chunk:
                 self._finish_chunk()
             if self.is_concurrent:  # a second Ctrl-C has ended the wait for the handlers
                 self._fail()
             self._loop = None
             self.exit(loop)
 
+    def stop_for_client(self) -> None:
+        """Makes a reader until the end fail, unless the application has got all records."""
+        subscription = self.subscription
+        with self._lock:
+            if subscription.terms.reader.until_end and not subscription.stopping:
+                chunk = self._inbox.current
+                has_rest = chunk is not None and chunk.given < len(chunk.records)
+                has_rest |= any(each.buffered for each in self._inbox.partitions.values())
+                has_arrived = subscription.over.is_set() and not subscription.error
+                self._is_cut_short = has_rest or not has_arrived
+            subscription.stop()
+
+    def is_idle(self) -> bool:
+        return not (self._loop or self._polled or self._is_held or self._is_finished)
+
     def close_if_idle(self) -> Work[None]:
-        if not (self._loop or self._polled or self._is_held or self._is_finished):
+        if self.is_idle():
             yield from self.close()
 
     def close(self, deadline: float = math.inf) -> Work[None]:
@@ -373,7 +419,7 @@ class Feed:
     def _await_activities(self, deadline: float) -> Steps[Activity]:
         """Returns the activity of closing, for which later callers wait."""
         if deadline == math.inf:
-            deadline = time.monotonic() + self._release_seconds
+            deadline = time.monotonic() + self.release_seconds
         self.note_closing()
         while True:
             with self._lock:
@@ -420,17 +466,18 @@ class Feed:
             return bool(self.subscription.group) and any(map(self._inbox.awaits_commit, partitions))
 
     def _linger(self) -> None:
-        if not self.subscription.over.wait(self._release_seconds):
+        if not self.subscription.over.wait(self.release_seconds):
             LOG.warning(
                 "%s leaves, because neither commit() nor close() has followed stop() within %g s",
                 self.subscription.name,
-                self._release_seconds,
+                self.release_seconds,
             )
         run(self._leave())
 
     def _leave(self, deadline: float = math.inf) -> Steps[None]:
         self._is_lingering = False
         try:
+            yield from self.seeks.settle(min(deadline, time.monotonic() + _SEEK_SECONDS))
             yield from self.subscription.leave(deadline)
         finally:
             self._discard()

@@ -8,22 +8,33 @@ from collections.abc import Callable
 from taffrail._backlog import TURN_SECONDS
 from taffrail._calls import Call, Work
 from taffrail._feed import Feed
+from taffrail._outage import LOG
 from taffrail._partition import Chunk
-from taffrail._records import Record
+from taffrail._records import Record, for_attempt
+from taffrail._results import is_left_over
 from taffrail._retries import Retries
 
 
 def one_by_one(feed: Feed, handler: Callable[[Record], object], retries: Retries) -> Work[None]:
     yield from retries.check()
+    may_warn = is_run = retries.is_run
     while chunk := (yield from feed.next_chunk()):
         until = time.monotonic() + TURN_SECONDS
         chunk.partition.retrying = 0
+        if is_run and chunk.partition.was_paused:  # so that "pause, raise, resume" never skips
+            chunk.partition.failed_attempts, chunk.partition.was_paused = 0, False
         for record in chunk.records:
             chunk.given += 1
-            yield (call := Call(handler, record))
+            yield (call := Call(handler, for_attempt(record), is_run))
             if call.error is not None:
                 yield from _after_failure(feed, retries, chunk, call.error)
                 break
+            if may_warn and call.result is not None and is_left_over(call.result):
+                may_warn = False
+                LOG.warning(
+                    "a handler returns before its work is done, so records are committed before "
+                    "they are processed. Use consumer.process(handler, concurrency=) instead"
+                )
             chunk.done += 1
             if chunk.interrupted or time.monotonic() > until:
                 break
@@ -68,7 +79,7 @@ class Batches:
     def _try_whole(self) -> Work[None]:
         failed = 0
         while records := self._feed.hand_over(self._chunks):
-            yield (call := Call(self._handler, list(records)))  # which may change its list
+            yield (call := Call(self._handler, list(map(for_attempt, records))))
             if call.error is None:
                 break
             self._withdraw()
@@ -106,7 +117,7 @@ class Batches:
     def _try_alone(self, chunk: Chunk) -> Work[Exception | None]:
         with self._lock:
             self._inbox.hand_over([chunk])
-        yield (call := Call(self._handler, [chunk.records[chunk.done]]))
+        yield (call := Call(self._handler, [for_attempt(chunk.records[chunk.done])]))
         self._withdraw()
         return call.error
 
@@ -128,7 +139,11 @@ class Batches:
         due = time.monotonic() + seconds
 
         def look(now: float) -> bool | None:
-            gone = [each for each in self._chunks if not each.is_wanted() or each.partition.paused]
+            gone = [
+                each
+                for each in self._chunks
+                if not each.is_wanted() or each.partition.is_held_back()
+            ]
             self._chunks = [each for each in self._chunks if each not in gone]
             self._inbox.take_back(gone)
             for chunk in self._chunks:

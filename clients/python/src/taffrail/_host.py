@@ -12,6 +12,7 @@ from taffrail._sender import Sender
 from taffrail._waiting import Process, run
 
 EXIT_SECONDS = 10.0
+_GEVENT_THREADS = 1_000  # at most. Each open stream occupies one, and the default is 10
 _senders: set[weakref.ref[Sender]] = set()  # a sender's threads keep it alive
 _with_gevent: set[int] = set()  # this process and its ancestors, by their counts of forks
 
@@ -31,6 +32,8 @@ def cooperate_with_gevent() -> None:
 
             _with_gevent.add(Process.forks)
             gevent.init_gevent()
+            pool = sys.modules["gevent"].get_hub().threadpool
+            pool.maxsize = max(pool.maxsize, _GEVENT_THREADS)
 
 
 def _live_senders() -> list[Sender]:
@@ -62,6 +65,7 @@ def _flush_all() -> None:
             sender.is_exiting = True
             try:
                 is_settled = run(producer.settle(deadline))
+                sender.warns_of_next = True
                 run(producer.settle(0))  # a further turn hands over the last warnings
             finally:
                 if not is_settled:

@@ -6,7 +6,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Collection, Iterable, Sequence
 from typing import Literal, TypeAlias
 
-from taffrail._backlog import MAX_BYTES, Backlog
+from taffrail._backlog import LIMIT_BYTES, MAX_BYTES, Backlog
 from taffrail._partition import Chunk, Partition, Position, Reading, Span, TopicPartition
 from taffrail._records import Record
 from taffrail.v1 import group_service_pb2 as api
@@ -15,6 +15,7 @@ Event: TypeAlias = Literal["on_assigned", "on_revoked", "on_lost"]
 Commits: TypeAlias = list[tuple[Partition, Position]]
 
 _BALANCE_SECONDS = 0.1
+_WARNING_SECONDS = 60
 _FORMER_READINGS = 16  # that are remembered for each partition
 
 
@@ -42,7 +43,7 @@ class Inbox:
         self._former: dict[TopicPartition, deque[Reading]] = defaultdict(
             lambda: deque(maxlen=_FORMER_READINGS)
         )
-        self._balanced = 0.0
+        self._balanced = self._next_warning = 0.0
         self._is_starved = False
         self._spans: dict[Partition, Span] = {}  # lost grants stay, so that the transaction aborts
         self._send: Callable[[api.ConsumeRequest], None] = _discard
@@ -75,7 +76,11 @@ class Inbox:
             partition.seeks, partition.throttled = 0, False
 
     def on_response(
-        self, response: api.ConsumeResponse, records: Sequence[Record], size: int = 0
+        self,
+        response: api.ConsumeResponse,
+        records: Sequence[Record],
+        size: int = 0,
+        stored_size: int = 0,
     ) -> None:
         if response.joined.member_id:
             self._terms.membership.member_id = response.joined.member_id
@@ -93,17 +98,22 @@ class Inbox:
             partition.high_watermark = max(response.high_watermark, end.offset)
             partition.high_watermark_time = self.backlog.now
             if not partition.seeks and not partition.revoked:
-                self._receive(partition, records, end, size)
+                self._receive(partition, records, end, size, stored_size)
 
     def _receive(
-        self, partition: Partition, records: Sequence[Record], end: Position, size: int
+        self,
+        partition: Partition,
+        records: Sequence[Record],
+        end: Position,
+        size: int,
+        stored_size: int,
     ) -> None:
         start, partition.received = partition.received, end
         if end.offset < start.offset:  # the log ends before the position
             partition.reading.first_offset = min(partition.reading.first_offset, end.offset)
         if records and records[0].offset < start.offset:  # the start is inside a batch
             records = records[bisect_left(records, start.offset, key=lambda each: each.offset) :]
-        self.backlog.append(Chunk(partition, records, start, end, size))
+        self.backlog.append(Chunk(partition, records, start, end, size, stored_size))
         self._is_starved = False
         if self.backlog.size >= MAX_BYTES:
             self._balance(self.partitions.values())
@@ -112,7 +122,7 @@ class Inbox:
 
     def _change(self, changes: api.AssignmentChanges) -> None:
         if lost := [partition for partition, _ in self._find(changes.lost)]:
-            self.lose(lost, "the member was silent or slow for too long, or the group was reset")
+            self.lose(lost, "the member was silent or slow, the group reset, or the topic deleted")
         for partition, _ in self._find(changes.revoked):
             self._revoke(partition)
         for granted in changes.assigned:
@@ -273,14 +283,25 @@ class Inbox:
         paused: list[api.GroupPosition] = []
         resumed: list[api.GroupPosition] = []
         current = self.current and self.current.partition
+        may_exceed = self._is_starved and not self._check_limit()
         for each in partitions:
             if each.paused or each.revoked or (each is current and each.throttled):
                 continue
-            if self.backlog.has_enough(each, self._is_starved) != each.throttled:
+            if self.backlog.has_enough(each, may_exceed) != each.throttled:
                 each.throttled = not each.throttled
                 (paused if each.throttled else resumed).append(each.granted)
         if (paused or resumed) and not self.leaving:
             self._send(api.ConsumeRequest(paused=paused, resumed=resumed))
+
+    def _check_limit(self) -> bool:
+        is_reached = self.backlog.is_at_limit()
+        if is_reached and self.backlog.now >= self._next_warning:
+            self._next_warning = self.backlog.now + _WARNING_SECONDS
+            self.warnings.append(
+                f"reads no further, because {LIMIT_BYTES >> 20} MiB wait behind unfinished "
+                "records. Find out why their handlers fail or take so long"
+            )
+        return is_reached
 
     def prefetch(self) -> None:
         """Makes room in the broker's window, which may be smaller than the next list."""
@@ -401,7 +422,7 @@ class Inbox:
         return wanted
 
     def pause(self, partition: Partition) -> None:
-        partition.paused = True
+        partition.paused = partition.was_paused = True
         self._interrupt(partition)
         self._send(api.ConsumeRequest(paused=[partition.granted]))
 
@@ -410,7 +431,12 @@ class Inbox:
             partition.paused, partition.throttled = False, True  # until its buffer runs low
             self._balance([partition])
 
+    def defer_seek(self, partition: Partition, offset: int) -> None:
+        partition.unchecked_seek = offset
+        self._interrupt(partition)
+
     def seek(self, partition: Partition, offset: int) -> None:
+        partition.unchecked_seek = None
         self._note_given()
         self._interrupt(partition)
         self.backlog.drop(partition)

@@ -122,8 +122,10 @@ class Intake:
             self._end(self.waiting.popleft(), error)
 
     def entries(self) -> list[Entry]:
+        """Returns the entries for which `flush` waits: those whose records will be sent."""
         held = (entry for queue in self.held.values() for _, entry in queue)
-        return [*held, *self.waiting]
+        entries = (entry for entry in (*held, *self.waiting) if entry.count)
+        return [each for each in entries if not (each.gate and any(each.gate.verdicts[:1]))]
 
     def _end(self, entry: Entry, error: TaffrailError | None) -> None:
         """Ends an entry outside of the outbox. If its call raises, no record counts as dropped."""

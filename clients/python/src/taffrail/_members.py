@@ -17,7 +17,6 @@ from taffrail._policy import OnFailure, Policy
 from taffrail._producer import Producer
 from taffrail._retries import Retries
 from taffrail._settings import Start, Topics, start_position
-from taffrail._starts import check_seek
 from taffrail._subscription import Subscription
 from taffrail._waiting import Steps
 from taffrail.v1 import group_service_pb2 as groups
@@ -49,7 +48,7 @@ class Members:
 
     def stop(self) -> None:
         for feed in list(self._feeds):
-            feed.subscription.stop()
+            feed.stop_for_client()
             feed.note_closing()
 
     def close(self, deadline: float = math.inf) -> Steps[None]:
@@ -60,6 +59,12 @@ class Members:
                 yield from as_steps(feed.close(deadline), feed.is_async)
             except Exception:  # the other consumers and the producer must still be closed
                 LOG.exception("the last callback of %s failed", feed.subscription.name)
+
+    def dismiss(self, group: str) -> Steps[None]:
+        """Ends the members of a group that have stayed after their loops."""
+        for feed in list(self._feeds):
+            if feed.subscription.group == group and feed.is_left_behind():
+                yield from as_steps(feed.close(), feed.is_async)
 
     def member(self, topics: Topics, group: str, options: MemberOptions) -> Feed:
         if unknown := options.keys() - MemberOptions.__optional_keys__:
@@ -78,17 +83,15 @@ class Members:
             raise ValueError("a group cannot start at an offset. Return offsets from on_assigned")
         given: Mapping[str, Any] = options
         callbacks = {name: given[name] for name in get_args(Event) if given.get(name) is not None}
-        auto_commit = options.get("auto_commit", True)
-        _checks.flag("auto_commit", auto_commit)
+        auto_commit = _checks.flag("auto_commit", options.get("auto_commit", True))
         return self._feed(groups.ConsumeOpen(membership=membership), auto_commit, callbacks)
 
     def reader(self, topic: str, start: Start, until_end: bool, partitions: Sequence[int]) -> Feed:
         _checks.text("topic", topic)
-        _checks.flag("until_end", until_end)
         reader = groups.TopicReader(
             topic=topic,
             start=start_position(start),
-            until_end=bool(until_end),
+            until_end=until_end,
             partitions=partitions,
         )
         for partition in reader.partitions:
@@ -111,9 +114,7 @@ def _topic_names(topics: Topics) -> list[str]:
     names: list[Any] = [topics] if is_one else list(topics)
     if not names:
         raise ValueError("consume() needs at least one topic")
-    for name in names:
-        _checks.text("topic", name)
-    return names
+    return [_checks.text("topic", name) for name in names]
 
 
 def _milliseconds(name: str, seconds: float) -> int:
@@ -150,19 +151,15 @@ class Controls:
     def seek(self, topic: str, partition: int, offset: int) -> bool:
         """Continues a partition at an offset. The group's committed position never moves back.
 
-        For an offset beyond the last known end, it blocks to ask a broker, at most for 5 s.
-
-        Raises:
-            TaffrailError: OFFSET_OUT_OF_RANGE beyond the end, or UNAVAILABLE without an answer.
+        An offset beyond the end of the log ends the consumer with OFFSET_OUT_OF_RANGE.
         """
         self._subscription.refuse_with_transactions("seek")
         _checks.integer("offset", offset)
-        check_seek(self._subscription, (topic, partition), offset)
-        inbox = self._subscription.inbox
-        return self._change("seek", topic, partition, lambda each: inbox.seek(each, offset))
+        seeks = self._feed.seeks
+        return self._change("seek", topic, partition, lambda each: seeks.seek(each, int(offset)))
 
     def _change(self, name: str, topic: str, number: int, how: Callable[[Partition], None]) -> bool:
-        _checks.text("topic", topic)
+        topic = _checks.text("topic", topic)
         _checks.integer("partition", number)
         return self._subscription.change(name, (topic, number), how)
 
@@ -195,4 +192,4 @@ class Controls:
                 self._subscription.group,
                 policy.attempts,
             )
-        return Retries(self._feed, self._producer, policy, is_patient=not is_run)
+        return Retries(self._feed, self._producer, policy, is_run)

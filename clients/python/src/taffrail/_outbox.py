@@ -14,6 +14,7 @@ from taffrail._encoding import content_of, encode
 from taffrail._entries import Batch, Content, Entry
 from taffrail._errors import TaffrailError
 from taffrail._hashing import KeyHashes
+from taffrail._latest import POLL_SECONDS, Searches
 from taffrail._records import compress
 from taffrail._settings import Settings
 from taffrail.v1 import log_service_pb2 as log
@@ -218,15 +219,19 @@ class Outbox:
             for writer in topic.writers.values():
                 writer.identity = writer.identity or identity
 
-    def take(self, now: float) -> tuple[list[log.ProduceRequest | Send], float]:
+    def take(
+        self, now: float, searches: Searches | None = None
+    ) -> tuple[list[log.ProduceRequest | Send], float]:
         """Returns what to send now, and the time at which more may be due."""
         due = float("inf")
         work: list[log.ProduceRequest | Send] = []
         for writer in self.active:
             if writer.slot:
-                work.extend(self._ready(writer, now))
+                work.extend(self._ready(writer, now, searches))
                 if writer.max_in_flight and not writer.sent:
-                    due = min(due, writer.queue[0].created + self._settings.linger)
+                    first = writer.queue[0]  # if it is sealed, it waits for a reader
+                    lingered = first.created + self._settings.linger
+                    due = min(due, now + POLL_SECONDS if first.sealed else lingered)
             elif writer.retry_at > now:
                 due = min(due, writer.retry_at)
             elif writer.identity:
@@ -246,7 +251,7 @@ class Outbox:
         )
         return log.ProduceRequest(slot=writer.slot, open=terms)
 
-    def _ready(self, writer: Writer, now: float) -> Iterator[Send]:
+    def _ready(self, writer: Writer, now: float, searches: Searches | None) -> Iterator[Send]:
         """Yields full batches. Another one keeps growing while the partition awaits an answer."""
         while writer.identity and writer.sent < min(len(writer.queue), writer.max_in_flight):
             batch = writer.queue[writer.sent]
@@ -256,6 +261,8 @@ class Outbox:
             if batch.youngest > writer.queue[0].youngest + 2 * _SPREAD_SECONDS:
                 return  # once it is sent, it would fail together with the much older batch
             batch.sealed = True
+            if searches and searches.hold_back(batch.topic, batch.youngest, now):
+                return
             if batch.sequence is None:
                 batch.sequence = writer.next_sequence
                 writer.next_sequence = (writer.next_sequence + batch.count) & 0x7FFFFFFF

@@ -55,18 +55,21 @@ class Partition:
         self.reading = Reading(granted.topic, start.offset, start.offset)
         self.from_offset = start.offset  # end of the last transaction's records
         self.seeks = 0  # not confirmed yet
+        self.unchecked_seek: int | None = None  # offset that may be beyond the end
         self.paused = self.revoked = self.released = self.lost = False
         self.announced = False  # between the callbacks for its arrival and its end
         self.busy = False  # a list, concurrent handlers or a callback are using it
 
         self.buffer: deque[Chunk] = deque()
         self.buffered = 0  # records
+        self.stored_size = 0  # bytes
         self.consumed = start  # last position that made room in the broker's window
         self.throttled = False  # paused for flow control
 
         self.resting_until = 0.0
         self.retrying = 0  # records
         self.failed_offset = self.failed_attempts = 0  # with one record at a time
+        self.was_paused = False  # since the last attempt
 
         self.high_watermark: int | None = None
         self.high_watermark_time = 0.0
@@ -87,6 +90,9 @@ class Partition:
         if count:
             self.reading.end_offset = max(self.reading.end_offset, records[count - 1].offset + 1)
 
+    def is_held_back(self) -> bool:
+        return self.paused or self.unchecked_seek is not None
+
     def has_uncommitted(self) -> bool:
         return self.reading.end_offset > self.processed.offset
 
@@ -100,6 +106,7 @@ class Chunk:
     start: Position
     end: Position
     size: int  # bytes after decompression
+    stored_size: int  # bytes of the whole response, which even a part keeps in memory
     begun: float | None = None  # time of its first turn
     given: int = 0  # records that the application has got
     done: int = 0  # and finished
@@ -129,7 +136,9 @@ class Chunk:
     def part(self, first: int, end: int) -> "Chunk":
         size = self.size * (end - first) // len(self.records) if self.records else 0
         bounds = self.position(first) if first else self.start, self.position(end)
-        return Chunk(self.partition, self.records[first:end], *bounds, size, self.begun)
+        return Chunk(
+            self.partition, self.records[first:end], *bounds, size, self.stored_size, self.begun
+        )
 
 
 @dataclass(eq=False)

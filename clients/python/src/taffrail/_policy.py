@@ -2,10 +2,11 @@
 """Decision about a record whose handler has failed. Pure."""
 
 from dataclasses import dataclass
-from typing import Literal, TypeAlias, get_args
+from typing import Literal, TypeAlias, TypeVar, get_args
 
 from taffrail import _checks
 
+E = TypeVar("E", bound=Exception)
 OnFailure: TypeAlias = Literal["retry", "stop", "dead_letter", "skip"]
 
 _ATTEMPTS = 3
@@ -22,7 +23,7 @@ class RetryLater(Exception):
     def __init__(self, seconds: float | None = None) -> None:
         if seconds is not None:
             try:
-                _checks.seconds("seconds", seconds)
+                seconds = _checks.seconds("seconds", seconds)
             except (TypeError, ValueError) as error:
                 raise WrongDelay(f"RetryLater: {error}") from None
         super().__init__(seconds)
@@ -31,6 +32,23 @@ class RetryLater(Exception):
 
 class WrongDelay(TypeError, ValueError):
     """Wrong use of RetryLater. As a failed attempt, it could make the consumer skip records."""
+
+
+def unwrap(error: BaseException) -> list[BaseException]:
+    """Returns an error, its explicit causes, and the members of groups such as a TaskGroup's."""
+    found, seen = [error], {id(error)}
+    for each in found:
+        members = each.exceptions if isinstance(each, BaseExceptionGroup) else ()
+        for inner in *members, each.__cause__:
+            if inner is not None and id(inner) not in seen:
+                seen.add(id(inner))
+                found.append(inner)
+    return found
+
+
+def find(kind: type[E], error: Exception | None) -> E | None:
+    errors = () if error is None else unwrap(error)
+    return next((each for each in errors if isinstance(each, kind)), None)
 
 
 @dataclass(frozen=True)
@@ -51,7 +69,7 @@ class Policy:
     ) -> "Policy":
         """Checks the options of a handler, and fills in the missing ones."""
         if dead_letter is not None:
-            _checks.text("dead_letter", dead_letter)
+            dead_letter = _checks.text("dead_letter", dead_letter)
         if on_failure is None:
             on_failure = "dead_letter" if dead_letter else default
         if on_failure not in get_args(OnFailure):
@@ -61,19 +79,19 @@ class Policy:
         if on_failure != "dead_letter" and dead_letter:
             raise ValueError(f"on_failure={on_failure!r} stores nothing in {dead_letter}")
         if attempts is not None:
-            _checks.integer("attempts", attempts, lowest=1)
+            attempts = _checks.limit("attempts", attempts)
             if on_failure == "retry":
                 raise ValueError(
                     "on_failure='retry' keeps trying. Leave out attempts, or choose what "
                     "follows the last one: 'stop', 'dead_letter' or 'skip'"
                 )
-        _checks.seconds("backoff", backoff)
+        backoff = _checks.seconds("backoff", backoff)
         return cls(on_failure, attempts or _ATTEMPTS, backoff, dead_letter)
 
     def decide(self, failed: int, error: Exception) -> tuple[int, float | None]:
         """Returns the new count of failed attempts, and the seconds until the next one, if any."""
-        if isinstance(error, RetryLater):
-            return failed, self.backoff if error.seconds is None else error.seconds
+        if later := find(RetryLater, error):
+            return failed, self.backoff if later.seconds is None else later.seconds
         if failed + 1 >= self.attempts and self.on_failure != "retry":
             return failed + 1, None
         doubled = min(self.backoff * 2 ** min(failed, 30), _MAX_BACKOFF_SECONDS)

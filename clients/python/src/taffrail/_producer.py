@@ -68,6 +68,8 @@ class Producer:
 
         The common case calls no Python function, because each one adds a tenth to a record's cost.
         """
+        if type(name) is not str:
+            name = _checks.text("topic", name)
         if type(key) is not bytes and key is not None:
             key = key.encode() if type(key) is str else to_bytes(key)
         if type(value) is str:
@@ -119,9 +121,12 @@ class Producer:
     def _queue(self, entry: Entry) -> Entry:
         """Queues an entry with a gate."""
         Process.require(self._forks)
-        _checks.text("topic", entry.topic)
+        entry.topic = _checks.text("topic", entry.topic)
         if not self._sender.accepting:
             raise _errors.closed()
+        if self._sender.warns_of_next:
+            self._sender.warns_of_next = False
+            LOG.warning("the program is ending: further records are lost without flush or close")
         entry.extra = entry.extra or Extra()
         entry.extra.gate = Gate()
         self._sender.arrivals.append(entry)
@@ -296,7 +301,7 @@ class Producer:
 
 
 def _partition(number: int) -> int:
-    if isinstance(number, bool) or not hasattr(number, "__index__"):
+    if not hasattr(number, "__index__"):
         raise TypeError(f"partition must be an int, but is of type {type(number).__name__}")
     return operator.index(number)
 

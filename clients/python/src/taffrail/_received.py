@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Records of the batches that a consumer receives."""
 
+import math
 from bisect import bisect_right
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from itertools import chain, repeat
@@ -24,18 +25,24 @@ ACCEPTED = list(_DECOMPRESSORS)
 class _Batch:
     """Stored batch, whose records have the numbers `first` to `end` in their response."""
 
-    __slots__ = ("_columns", "_decompressed", "_stored", "end", "first", "size")
+    __slots__ = ("_columns", "_decompressed", "_stored", "end", "first", "size", "stored_size")
 
-    def __init__(self, stored: wire.RecordBatch, first: int) -> None:
+    def __init__(self, stored: wire.RecordBatch, first: int, room: float) -> None:
         self._stored = stored
         self._columns: Columns | None = None
         self._decompressed: bytes | None = None
+        plain = self._plain()
+        self.first, self.end = first, first + stored.record_count
+        self.size = self.stored_size = len(plain)
         if stored.compression > wire.COMPRESSION_NONE:
-            self._decompressed = bytes(_DECOMPRESSORS[stored.compression](stored.records))
-        self.first, self.end, self.size = first, first + stored.record_count, len(self._plain())
+            self.stored_size = len(stored.records)
+            self._decompressed = plain if self.size <= room else None
 
     def _plain(self) -> bytes:
-        return self._stored.records if self._decompressed is None else self._decompressed
+        stored = self._stored
+        if stored.compression <= wire.COMPRESSION_NONE:
+            return stored.records
+        return self._decompressed or bytes(_DECOMPRESSORS[stored.compression](stored.records))
 
     def rows(self, topic: str, partition: int, wanted: range) -> Iterator[tuple[Any, ...]]:
         stored = self._stored
@@ -65,6 +72,10 @@ class Received(Sequence[Record]):
         """Bytes of all batches after decompression."""
         return sum(batch.size for batch in self._batches)
 
+    @property
+    def stored_size(self) -> int:
+        return sum(batch.stored_size for batch in self._batches)
+
     def __len__(self) -> int:
         return len(self._rows)
 
@@ -90,10 +101,14 @@ class Received(Sequence[Record]):
         return Record._make(*batch.rows(self._topic, self._partition, range(picked, picked + 1)))
 
 
-def decode(topic: str, partition: int, stored: Iterable[wire.RecordBatch]) -> Received:
+def decode(
+    topic: str, partition: int, stored: Iterable[wire.RecordBatch], room: float = math.inf
+) -> Received:
+    """Keeps at most `room` bytes decompressed. Later batches are decompressed again for use."""
     batches: list[_Batch] = []
     count = 0
     for each in stored:
-        batches.append(_Batch(each, count))
+        batches.append(_Batch(each, count, room))
+        room -= batches[-1].size
         count = batches[-1].end
     return Received(topic, partition, batches, range(count))

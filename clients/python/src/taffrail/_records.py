@@ -48,21 +48,26 @@ class Stored(NamedTuple):
     offset: int | None
 
 
+def for_attempt(record: Record) -> Record:
+    """Copies the only part that a handler can change, for later attempts and the dead letter."""
+    return record._replace(headers=list(record.headers)) if record.headers else record
+
+
 def to_bytes(data: Data | None) -> bytes | None:
     if isinstance(data, str):
         return data.encode()
-    if data is None or isinstance(data, bytes):
+    if data is None or type(data) is bytes:
         return data
-    if isinstance(data, bytearray | memoryview):
+    if isinstance(data, bytes | bytearray | memoryview):
         return bytes(data)
     raise TypeError(f"expected bytes, str or None, but found {type(data).__name__}")
 
 
 def _header(pair: tuple[str, Data]) -> wire.Header:
-    match pair:
-        case [str() | bytes(), _]:  # a text of two letters is no such sequence
-            return wire.Header(key=pair[0], value=to_bytes(pair[1]))
-    raise TypeError("headers must be a mapping, or pairs of a name and a value")
+    if isinstance(pair, str | bytes | Mapping):  # it might unpack into two letters or keys
+        raise TypeError("headers must be a mapping, or pairs of a name and a value")
+    name, data = pair
+    return wire.Header(key=name, value=to_bytes(data))
 
 
 def prepare(

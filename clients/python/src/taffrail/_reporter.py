@@ -20,7 +20,10 @@ def deliver(callback: OnDelivery, stored: Stored | None, error: TaffrailError | 
         if outcome is not None and inspect.iscoroutine(outcome):
             outcome.close()
             raise TypeError("on_delivery returned a coroutine, which is never awaited")
-    except (Exception, SystemExit):
+    except BaseException as failure:  # `flush` would wait forever if this ended the thread
+        is_main = threading.current_thread() is threading.main_thread()
+        if is_main and isinstance(failure, KeyboardInterrupt):
+            raise
         LOG.exception("a delivery callback failed")
 
 

@@ -10,7 +10,7 @@ from taffrail._errors import TaffrailError
 from taffrail._feed import Feed
 from taffrail._outage import LOG
 from taffrail._partition import Chunk
-from taffrail._policy import Policy, RetryLater, WrongDelay
+from taffrail._policy import Policy, RetryLater, WrongDelay, find, unwrap
 from taffrail._producer import Producer
 from taffrail._records import Record, prepare
 from taffrail._waiting import Signal, Steps
@@ -22,12 +22,12 @@ _LOG_SECONDS = 10
 class Retries:
     """Effects of a Policy: the log, the counters and dead letters. Thread-safe."""
 
-    def __init__(self, feed: Feed, producer: Producer, policy: Policy, is_patient: bool) -> None:
-        """With `is_patient`, a dead letter outlives its delivery timeout."""
+    def __init__(self, feed: Feed, producer: Producer, policy: Policy, is_run: bool) -> None:
+        """Except in `run`, a dead letter outlives its delivery timeout."""
         self._subscription, self._monitor = feed.subscription, feed.monitor
         self._producer = producer
         self._policy = policy
-        self._is_patient = is_patient
+        self.is_run = is_run
         self._logged = -math.inf
         if policy.dead_letter in self._subscription.terms.membership.topics:
             raise ValueError(f"the dead letters in {policy.dead_letter} would be consumed again")
@@ -42,9 +42,9 @@ class Retries:
     ) -> tuple[int, float | None]:
         """Returns the policy's decision. Raises the error if that ends the consumer."""
         failed, delay = self._policy.decide(failed, error)
-        if not isinstance(error, RetryLater):
+        if not find(RetryLater, error):
             self._report(records, failed, error)
-        if isinstance(error, WrongDelay) or (delay is None and self._policy.on_failure == "stop"):
+        if find(WrongDelay, error) or (delay is None and self._policy.on_failure == "stop"):
             raise error
         return failed, delay
 
@@ -102,7 +102,9 @@ class Retries:
             try:
                 return (yield from self._producer.store(topic, letter, is_cancelled)) is not None
             except TaffrailError as failure:
-                if not self._is_patient or not _errors.is_passing(failure):
+                if self.is_run or not _errors.is_passing(failure):
+                    place = "{}-{}@{} in {}".format(*record[:3], topic)
+                    failure.message = f"cannot store the dead letter of {place}: {failure.message}"
                     raise
             if is_unwanted():
                 return False
@@ -123,5 +125,6 @@ class Retries:
 
 def _describe(error: Exception) -> str:
     """Avoids `repr`, because that of a UnicodeDecodeError contains the record's value."""
-    text = f"{type(error).__name__}: {error}".encode(errors="replace")
+    parts = (f"{type(each).__name__}: {each}" for each in unwrap(error))
+    text = "; caused by ".join(parts).encode(errors="replace")
     return text[:_MAX_ERROR_BYTES].decode(errors="ignore")

@@ -52,6 +52,7 @@ class Sender:
         self.accepting = True
         self.is_open = False  # `connect` has returned
         self.is_exiting = False  # the program ends, so no warning is held back
+        self.warns_of_next = False  # the flush at exit is over
         self.is_stopping = False
 
         # Read by callers
@@ -170,7 +171,8 @@ class Sender:
             del self.arrivals[: len(entries)]
             intake.admit(entries, self.reporter.reserved_bytes(), since, now)
             self._in_turn = None
-            room = 0 if intake.waiting else intake.room(self.reporter.reserved_bytes())
+            is_gated = intake.waiting or self.warns_of_next
+            room = 0 if is_gated else intake.room(self.reporter.reserved_bytes())
             self.allowance = spent + min(room, _MAX_TURN_BYTES)
             is_starting = not connection.greeted and not self._settings.wait_for_broker
             intake.accept_held(is_starting or connection.is_down(), now)

@@ -83,7 +83,6 @@ class Session:
 
     def writer(self, group: "str | Controls", name: str, timeout: float) -> Writer:
         self.connection.require_open()
-        _checks.text("name", name, empty=True)
         _checks.seconds("timeout", timeout)
         if not 0.001 <= timeout <= 900:
             raise ValueError(f"timeout must be 0.001 to 900 s, but is {timeout}")
@@ -120,7 +119,7 @@ class Session:
     def create_topic(
         self, name: str, partitions: int, replicas: int, config: Mapping[str, str], exist_ok: bool
     ) -> Steps[None]:
-        _checks.flag("exist_ok", exist_ok)
+        exist_ok = _checks.flag("exist_ok", exist_ok)
         for setting, value in dict(config).items():
             _checks.text(f"the value of {setting}", value, empty=True)
         request = admin.CreateTopicRequest(
@@ -159,7 +158,6 @@ class Session:
         return self._pages(groups.DescribeGroupRequest(group_id=group))
 
     def reset_group(self, group: str, to: Start, topic: str) -> Steps[None]:
-        _checks.text("topic", topic, empty=True)  # protobuf would take None for all topics
         request = groups.ResetGroupOffsetsRequest(
             group_id=group, topic=topic, to=start_position(to)
         )
@@ -169,6 +167,8 @@ class Session:
                 raise _errors.with_outcome(_errors.from_status(result.error), len(results) > 1)
 
     def delete_group(self, group: str) -> Steps[None]:
+        self.connection.require_open()
+        yield from self.members.dismiss(group)
         yield from self._call(groups.DeleteGroupRequest(group_id=group), True)
 
 

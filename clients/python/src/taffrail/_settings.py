@@ -41,7 +41,7 @@ class Options(TypedDict, total=False):
     connect_timeout: float
 
 
-@dataclass(frozen=True)
+@dataclass
 class Settings:
     compression: Compression = "none"
     batch_bytes: int = 64 << 10
@@ -57,13 +57,12 @@ class Settings:
         if self.compression not in ("none", "gzip", "snappy", "lz4", "zstd"):
             raise ValueError(f"expected none, gzip, snappy, lz4 or zstd, not {self.compression!r}")
         for name in "batch_bytes", "buffer_bytes":
-            size = getattr(self, name)
-            is_whole = isinstance(size, float) and size.is_integer()  # such as 64e6
-            _checks.integer(name, int(size) if is_whole else size, 1)
+            setattr(self, name, _checks.limit(name, getattr(self, name)))
         for name in "linger", "delivery_timeout", "request_timeout", "connect_timeout":
-            _checks.seconds(name, getattr(self, name), zero=name == "linger")
-        _checks.flag("wait_for_broker", self.wait_for_broker)
-        _checks.text("client_id", self.client_id)
+            setattr(self, name, _checks.seconds(name, getattr(self, name), zero=name == "linger"))
+        if self.wait_for_broker not in (True, False):
+            raise TypeError(f"wait_for_broker must be True or False, not {self.wait_for_broker!r}")
+        self.client_id = _checks.text("client_id", self.client_id)
         if not re.fullmatch("[ -~]{1,128}", self.client_id):
             raise ValueError("client_id must be at most 128 printable ASCII characters")
 

@@ -94,7 +94,7 @@ class Stream:
             with self._lock:
                 if self._stream is not stream or self._connection.is_inherited():
                     return
-                work, due = self._outbox.take(time.monotonic())
+                work, due = self._outbox.take(time.monotonic(), self._connection.searches)
                 wait = None if work else self.work.wait(due - time.monotonic())
             if wait:
                 block(wait)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Thread of a consumer or reader, which keeps its stream open."""
 
+import contextlib
 import queue
 import threading
 import time
@@ -9,9 +10,11 @@ from collections.abc import Callable, Collection, Iterator, Sequence
 import grpc
 
 from taffrail import _checksum, _errors
+from taffrail._backlog import MAX_BYTES
 from taffrail._connection import MAX_MESSAGE_BYTES, Connection, backoff
 from taffrail._errors import TaffrailError
 from taffrail._inbox import Commits, Event, Inbox
+from taffrail._latest import Search
 from taffrail._outage import LOG, Outage
 from taffrail._partition import Partition, Span, TopicPartition
 from taffrail._received import ACCEPTED, decode
@@ -23,6 +26,7 @@ from taffrail.v1.log_service_pb2_grpc import LogServiceStub
 
 _MAX_QUERIES = 10_000
 _QUERY_SECONDS = 5
+_LATE_SECONDS = 2
 _LEAVE_SECONDS = 10
 _MIN_LEAVE_SECONDS = 0.5  # for the last commits, after handlers have used up a time limit
 
@@ -62,6 +66,8 @@ class Subscription:
         self.over = threading.Event()
         self.error: TaffrailError | None = None  # that has ended it
         self.last_error: str | None = None
+        self.search: Search | None = None  # for the offsets that "latest" means
+        self._has_loop = False
         self._outage = Outage(self.name)
         self._thread: threading.Thread | None = None
         self._call: grpc.RpcContext | None = None
@@ -73,8 +79,24 @@ class Subscription:
 
     def start(self) -> None:
         with self.lock:
+            self._has_loop = True
             if self._thread is None and not self.stopping:
                 self._thread = start_thread("consumer", self._keep_streaming)
+
+    def start_search(self) -> None:
+        """Opens the stream of a reader from "latest" before its loop."""
+        self.search = Search(self.terms.reader.topic, time.monotonic())
+        self.connection.searches.open.add(self.search)
+        self._thread = start_thread("consumer", self._keep_streaming)
+
+    def _end_search(self) -> None:
+        if search := self.search:
+            self.search = None
+            self.connection.searches.open.discard(search)
+            if self.inbox.partitions and (late := self._heard - search.since) > _LATE_SECONDS:
+                self.inbox.warnings.append(
+                    f"needed {late:.0f} s to find the end, and may miss the records of that time"
+                )
 
     def is_reentered(self) -> bool:
         """Returns whether a signal handler or finalizer has interrupted a change of the inbox."""
@@ -116,23 +138,27 @@ class Subscription:
                 wait = self.changed.wait()
             yield wait
 
-    def find_ends(self, partitions: Sequence[Partition]) -> list[int | None]:
+    def find_ends(
+        self, partitions: Sequence[Partition], isolation: log.Isolation
+    ) -> list[int | None]:
         """Returns the offsets up to which partitions are readable, or None if unknown. Blocks."""
         ends: list[int | None] = []
         for first in range(0, len(partitions), _MAX_QUERIES):
-            request = log.ListOffsetsRequest()
+            request = log.ListOffsetsRequest(isolation=isolation)
             for topic, number in (each.key for each in partitions[first : first + _MAX_QUERIES]):
                 request.queries.add(topic=topic, partition=number, anchor=log.ANCHOR_LATEST)
             try:
-                found = self.connection.call(
-                    LogServiceStub, "ListOffsets", request, timeout=_QUERY_SECONDS
-                )
+                found = self._list_offsets(request)
             except TaffrailError as error:  # the stream reports an outage
                 self.last_error = str(error)
                 return [None] * len(partitions)
-            for each in found.results:
+            for each in found:
                 ends.append(each.position.offset if each.HasField("position") else None)
         return ends
+
+    def _list_offsets(self, request: log.ListOffsetsRequest) -> list[log.OffsetResult]:
+        found = self.connection.call(LogServiceStub, "ListOffsets", request, timeout=_QUERY_SECONDS)
+        return list(found.results)
 
     def closed(self) -> TaffrailError:
         kind = "consumer" if self.group else "reader"
@@ -201,6 +227,7 @@ class Subscription:
             if self._call:
                 self._call.cancel()
             self.inbox.disconnect()
+            self._end_search()
             self.changed.notify()
         if self._thread and self._thread is not threading.current_thread():
             self._thread.join(1)  # only a function for tokens can keep it longer
@@ -251,6 +278,9 @@ class Subscription:
             except TaffrailError as error:
                 if self.over.is_set():
                     return
+                if self.search and error.reason == "UNKNOWN_TOPIC":
+                    self._await_loop()
+                    continue
                 is_twin = error.reason == "MEMBER_EXISTS" and not self.has_joined
                 if is_twin or not _errors.is_passing(error):
                     self._end(error)
@@ -261,6 +291,16 @@ class Subscription:
                 self.over.wait(backoff(failures, error))
             except Exception as bug:  # the application must not wait for a thread that has ended
                 self._end(TaffrailError(f"the consumer failed: {bug!r}", "DATA_LOSS"))
+
+    def _await_loop(self) -> None:
+        """Lets the program create the topic before its loop. All its records are then new."""
+        with self.lock:
+            if not self.terms.reader.partitions:  # otherwise, only one of those may be missing
+                self.terms.reader.ClearField("start")
+            self._end_search()
+            self.changed.notify()
+        while not self._has_loop and not self.over.wait(0.05):
+            pass
 
     def _disconnect(self, error: TaffrailError) -> None:
         with self.lock:
@@ -287,6 +327,7 @@ class Subscription:
     def _end(self, error: TaffrailError | None) -> None:
         with self.lock:
             self.error, self._call = error, None
+            self._end_search()
             partitions = list(self.inbox.partitions.values())
             if error:
                 self.last_error, self._is_answered = str(error), False
@@ -324,8 +365,13 @@ class Subscription:
         topic, number = response.next.topic, response.next.partition
         if partition := self.inbox.partitions.get((topic, number)):
             topic = partition.reading.topic
-        records = decode(topic, number, response.batches)
-        _report(response, self.has_joined)
+        records = decode(topic, number, response.batches, MAX_BYTES - self.inbox.backlog.size)
+        _report(response)
+        if response.joined.unknown_topics and not self.has_joined:
+            names = ", ".join(response.joined.unknown_topics)
+            self._complain(f"waiting for topics that do not exist: {names}")
+        if lost := {each.topic: each.topic_id for each in response.changes.lost}:
+            in_thread(lambda: self._report_deleted(lost))
         self._outage.recovered()
         with self.lock:
             if response.HasField("joined"):
@@ -333,16 +379,32 @@ class Subscription:
                 self.has_joined = True
             self._heard, self._is_answered = time.monotonic(), True
             self.inbox.tick(self._heard)
-            self.inbox.on_response(response, records, records.size)
+            self.inbox.on_response(response, records, records.size, records.stored_size)
+            if self.inbox.partitions:
+                self._end_search()
             self.changed.notify()
         if self.inbox.warnings:
             self._log_warnings()
 
+    def _complain(self, message: str) -> None:
+        self.last_error = message
+        LOG.warning("%s", message)
 
-def _report(response: api.ConsumeResponse, has_joined: bool) -> None:
-    unknown: Sequence[str] = response.joined.unknown_topics
-    if unknown and not has_joined:
-        LOG.warning("waiting for topics that do not exist: %s", ", ".join(unknown))
+    def _report_deleted(self, ids: dict[str, str]) -> None:
+        """Asks whether the topics of lost partitions exist, because the stream names no cause."""
+        request = log.ListOffsetsRequest()
+        for topic, topic_id in ids.items():
+            request.queries.add(topic=topic, topic_id=topic_id, anchor=log.ANCHOR_EARLIEST)
+        with contextlib.suppress(TaffrailError):  # the stream reports an outage
+            for each in self._list_offsets(request):
+                if _errors.from_status(each.error).reason == "UNKNOWN_TOPIC":
+                    self._complain(
+                        f"topic {each.topic} was deleted. While it does not exist, "
+                        f"{self.name} waits for it"
+                    )
+
+
+def _report(response: api.ConsumeResponse) -> None:
     if response.HasField("expected_offset"):
         is_beyond = response.expected_offset > response.next.position.offset
         LOG.warning(

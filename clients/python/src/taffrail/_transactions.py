@@ -4,12 +4,14 @@
 import contextlib
 import secrets
 import threading
+import time
 from typing import Any
 
 from taffrail import _checks, _errors, _tracing
 from taffrail._connection import Connection, Line, Metadata
 from taffrail._entries import OnDelivery
 from taffrail._errors import TaffrailError
+from taffrail._latest import POLL_SECONDS
 from taffrail._records import Data, Headers, prepare
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, Steps, in_thread, result_of
@@ -48,8 +50,8 @@ class Transaction:
         entries = self._request.records
         if self._last != (topic, partition):
             _checks.text("topic", topic)
-            if partition is not None:
-                _checks.integer("partition", partition)
+            if partition is not None and partition < 0:
+                raise ValueError(f"partition must be at least 0, but is {partition}")
             self._last = None  # in case a signal handler raises in between
             entries.add(topic=topic, partition=partition)
             self._last = topic, partition
@@ -162,6 +164,7 @@ class Writer:
                 raise _not_committed(error) from None
             if not request.records and not request.positions:
                 return
+            self._await_readers(request)
             request.number = self._number
             try:
                 self._call(request, trace=trace)
@@ -169,6 +172,12 @@ class Writer:
             except TaffrailError as error:
                 self._drop()
                 self._settle(request, error)
+
+    def _await_readers(self, request: api.TransactRequest) -> None:
+        searches, written = self._connection.searches, time.monotonic()
+        for topic in {each.topic for each in request.records} if searches.open else ():
+            while searches.hold_back(topic, written, time.monotonic()):
+                time.sleep(POLL_SECONDS)
 
     def _open(self) -> api.Writer:
         """Returns the open writer. Replaces one that was opened before its member had joined."""

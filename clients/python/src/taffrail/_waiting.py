@@ -85,7 +85,7 @@ def in_thread(task: Callable[[], T]) -> futures.Future[T]:
     def complete() -> None:
         try:
             outcome.set_result(task())
-        except Exception as error:
+        except BaseException as error:
             outcome.set_exception(error)
 
     start_thread("call", complete)

@@ -35,12 +35,11 @@ class Node:
 
     def __init__(self, settings: Mapping[str, str] | None = None, *, timeout: float = 300) -> None:
         """Takes settings of the node, and the seconds for its start, in which a clone is built."""
-        _checks.seconds("timeout", timeout, zero=False)
         self._arguments = ["test-node"]
         for key, value in dict(settings or {}).items():
-            _checks.text(f"the setting {key}", value, empty=True)
+            value = _checks.text(f"the setting {key}", value, empty=True)
             self._arguments += ["--set", f"{key}={value}"]
-        self._timeout = timeout
+        self._timeout = _checks.seconds("timeout", timeout, zero=False)
         self._running: contextlib.ExitStack | None = None
 
     def __enter__(self) -> Self:

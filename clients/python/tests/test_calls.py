@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests which outcomes of a handler count as success, as a failed attempt, or as neither."""
+
+import asyncio
+import unittest
+from concurrent.futures import Future
+
+from taffrail import RetryLater
+from taffrail._calls import Call, perform, perform_async
+
+
+def attempt(handler, argument=None):
+    yield (call := Call(handler, argument))
+    return call.error
+
+
+class CallsTest(unittest.IsolatedAsyncioTestCase):
+    def test_a_result_that_stands_for_unfinished_work_is_refused(self):
+        for result in RetryLater, RetryLater(1), Future(), [Future()], map(int, "1"):
+            self.assertRaises(TypeError, perform, attempt(lambda each: each, result))
+
+    def test_a_failure_during_ctrl_c_is_no_attempt(self):
+        def handle(_):
+            try:
+                raise KeyboardInterrupt
+            finally:
+                raise OSError
+
+        self.assertRaises(KeyboardInterrupt, perform, attempt(handle))
+
+    async def test_a_failure_during_a_cancellation_is_no_attempt(self):
+        async def handle(_):
+            try:
+                task.cancel()
+                await asyncio.Future()
+            finally:
+                raise OSError
+
+        await asyncio.wait([task := asyncio.create_task(perform_async(attempt(handle)))])
+        self.assertTrue(task.cancelled())
+
+    async def test_the_cancellation_of_what_a_handler_awaits_is_a_failed_attempt(self):
+        (other := asyncio.Future()).cancel()
+        self.assertIsInstance(await perform_async(attempt(lambda _: other)), RuntimeError)
+
+    async def test_a_failed_task_group_is_a_failed_attempt(self):
+        async def handle(_):
+            async with asyncio.TaskGroup() as group:
+                group.create_task(asyncio.wait_for(asyncio.Future(), 0.001))
+
+        error = await asyncio.create_task(perform_async(attempt(handle)))
+        self.assertIsInstance(error, ExceptionGroup)
