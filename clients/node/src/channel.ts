@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { Socket } from "node:net";
+import { isIP, type Socket } from "node:net";
 import {
   create,
   type DescMessage,
@@ -158,6 +158,7 @@ function watchSockets(credentials: grpc.ChannelCredentials, found: (socket: Sock
   const createConnector = credentials._createSecureConnector.bind(credentials);
   credentials._createSecureConnector = (...parameters) => {
     const connector = createConnector(...parameters);
+    omitAddressAsName(connector);
     const connect = connector.connect.bind(connector);
     connector.connect = (socket) => {
       found(socket);
@@ -165,4 +166,13 @@ function watchSockets(credentials: grpc.ChannelCredentials, found: (socket: Sock
     };
     return connector;
   };
+}
+
+/**
+ * Keeps grpc-js from sending an IP address as the server's name, which RFC 6066 forbids and Node 26 refuses.
+ * Node then checks the certificate against `host`.
+ */
+function omitAddressAsName(connector: object): void {
+  const tls = (connector as { connectionOptions?: { host?: string; servername?: string } }).connectionOptions;
+  if (tls?.host && isIP(tls.host)) delete tls.servername;
 }

@@ -15,11 +15,7 @@ export function channelCredentials(
   onTokenFailure?: (message: string) => void,
 ): grpc.ChannelCredentials {
   if (!Object.values(given).some(Boolean)) return grpc.credentials.createInsecure();
-  const tls = grpc.credentials.createSsl(
-    pem(given.tlsCa, given.tlsCaPem, "tlsCaPem"),
-    pem(given.tlsKey, given.tlsKeyPem, "tlsKeyPem"),
-    pem(given.tlsCert, given.tlsCertPem, "tlsCertPem"),
-  );
+  const tls = tlsCredentials(given);
   const source = given.tokenFile ? fromFile(given.tokenFile) : given.token;
   if (!source) return tls;
   let headers: Promise<grpc.Metadata> | undefined;
@@ -37,8 +33,21 @@ export function channelCredentials(
   );
 }
 
+function tlsCredentials(given: Credentials): grpc.ChannelCredentials {
+  const ca = pem(given.tlsCa, given.tlsCaPem, "tlsCaPem");
+  const key = pem(given.tlsKey, given.tlsKeyPem, "tlsKeyPem");
+  const certificate = pem(given.tlsCert, given.tlsCertPem, "tlsCertPem");
+  try {
+    return grpc.credentials.createSsl(ca, key, certificate);
+  } catch (cause) {
+    if (!key) throw cause;
+    const expected = `${given.tlsKey || "tlsKeyPem"} must be the key of the certificate in ${given.tlsCert || "tlsCertPem"}`;
+    throw new Error(`${expected}, both as unencrypted PEM with line breaks`, { cause });
+  }
+}
+
 function pem(file: string | undefined, text: Data | undefined, option: string): Buffer | null {
-  if (file?.includes("-----BEGIN "))
+  if (String(file).includes("-----BEGIN "))
     throw new TypeError(`expected the name of a file, but found PEM: use ${option}`);
   const content = file ? readFileSync(file) : text === undefined ? null : Buffer.from(text);
   if (content && !content.includes("-----BEGIN ")) throw new Error(`${file || option} must contain PEM`);
