@@ -26,8 +26,7 @@ interface Waiting {
   entry: Entry;
   since: number;
   outcome: Outcome;
-  /** Apart from `outcome`, so that a flush does not hide an unhandled rejection. */
-  flushed?: Outcome;
+  isFlushed?: boolean;
   forgetSignal: () => void;
 }
 
@@ -102,21 +101,20 @@ export class Admission {
   }
 
   #add(topic: Topic, waiting: Waiting): void {
-    const { entry, outcome, flushed } = waiting;
+    const { entry, outcome, isFlushed } = waiting;
     this.#remove(topic.name, waiting);
     const batch = entry.add(topic);
     const index = batch.count - entry.count;
     // As many steps as for a record that did not wait, so that the promises settle in order.
     batch.stored.then((first) => outcome.resolve(shifted(first, index)), outcome.reject);
-    if (!flushed) return;
-    batch.awaited = true;
-    batch.stored.then(flushed.resolve, flushed.reject);
+    if (isFlushed) batch.awaited = true;
   }
 
   /** Returns the outcomes of the waiting records, whose batches will not linger. */
   flush(): Promise<Stored>[] {
     const all = [...this.#queues.values()].flatMap((queue) => [...queue]);
-    return all.map((waiting) => (waiting.flushed ??= newOutcome()).promise);
+    all.forEach((waiting) => (waiting.isFlushed = true));
+    return all.map((waiting) => waiting.outcome.promise);
   }
 
   /** Fails the records whose time is up. */
@@ -150,7 +148,6 @@ export class Admission {
   #reject(name: string, waiting: Waiting, error: unknown): void {
     this.#remove(name, waiting);
     waiting.outcome.reject(error);
-    waiting.flushed?.reject(error);
   }
 
   #remove(name: string, waiting: Waiting): void {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import { types } from "node:util";
+import { hasPromises, NOT_AWAITED, saved } from "./attempt.js";
 import { WrongUse } from "./checks.js";
 import type { Failures } from "./failures.js";
 import type { Chunk } from "./holding.js";
@@ -54,14 +54,18 @@ export class Batcher {
   ): Promise<"done" | "left" | { thrown: unknown; failures: number }> {
     const { counters } = this.member.subscription;
     for (let records; (records = current()).length > 0;) {
+      const originals = records.map(saved);
       try {
-        requireAwaited(await this.member.calls.run(this.handler, [...records]));
+        if (hasPromises(await this.member.calls.run(this.handler, [...records])))
+          throw new WrongUse(NOT_AWAITED);
         counters.processed += records.length;
         return "done";
       } catch (thrown) {
+        originals.forEach((restore) => restore());
         const verdict = this.failures.judge(records, thrown, failures);
         failures = verdict.failures;
         if (verdict.action === "stop") throw thrown;
+        if (this.member.subscription.isStopped) break; // the shutdown may have caused the failure
         if (verdict.action === "giveUp") return { thrown, failures };
         counters.retrying = records.length;
         if (!(await this.#wait(verdict.delayMs).finally(() => (counters.retrying = 0)))) break;
@@ -87,10 +91,4 @@ export class Batcher {
 
 function isKept(chunk: Chunk): boolean {
   return !chunk.void && !chunk.holding.revoked;
-}
-
-function requireAwaited(result: unknown): void {
-  if (Array.isArray(result) && result.some(types.isPromise)) {
-    throw new WrongUse("the handler returned an array of promises: wrap it in Promise.all");
-  }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { AsyncLocalStorage } from "node:async_hooks";
-import { hasRun } from "./checks.js";
+import { hasRun, WrongUse } from "./checks.js";
+import { RetryLater } from "./policy.js";
 
 interface Call {
   owner: Calls;
@@ -24,7 +25,10 @@ export class Calls {
     const call: Call = { owner: this, callback, state: "running" };
     this.#running++;
     try {
-      return hasRun(await current.run(call, callback, argument));
+      const result = hasRun(await current.run(call, callback, argument));
+      if (result instanceof RetryLater)
+        throw new WrongUse("the function returned RetryLater: throw it instead");
+      return result;
     } finally {
       this.#running--;
       if (call.state === "closing") this.#closing--;

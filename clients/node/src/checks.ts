@@ -8,11 +8,17 @@ export class WrongUse extends TypeError {}
 /** Throws unless the value fits. Messages quote no text, because it may be a secret. */
 export type Check = (name: string, value: unknown) => void;
 
+function kindOf(value: unknown): string {
+  if (value === "") return "an empty string";
+  return typeof value === "object"
+    ? Object.prototype.toString.call(value).slice("[object ".length, -1)
+    : typeof value;
+}
+
 function kind(expected: string, fits: (value: unknown) => boolean): Check {
   return (name, value) => {
     if (fits(value)) return;
-    const found = value === "" ? "an empty string" : value === null ? "null" : typeof value;
-    throw new TypeError(`${name} must be ${expected}, but found ${found}`);
+    throw new TypeError(`${name} must be ${expected}, but found ${kindOf(value)}`);
   };
 }
 
@@ -29,18 +35,23 @@ function whole(min: number, max: number): Check {
   return range(`a whole number from ${min} to ${max}`, (n) => Number.isInteger(n) && n >= min && n <= max);
 }
 
+export function isObject(value: unknown): boolean {
+  const tag = Object.prototype.toString.call(value);
+  return tag === "[object Object]" || tag === "[object Module]";
+}
+
 export const text = kind("a string", (value) => typeof value === "string");
-export const name = kind("a name", (value) => typeof value === "string" && value !== "");
+export const name = kind(
+  "a name",
+  (value) => (typeof value === "string" && value !== "") || Number.isFinite(value),
+);
 export const data = kind(
   "a string or bytes",
   (value) => typeof value === "string" || types.isUint8Array(value),
 );
 export const flag = kind("true or false", (value) => typeof value === "boolean");
 export const list = kind("an array", Array.isArray);
-export const object = kind(
-  "a plain object",
-  (value) => Object.prototype.toString.call(value) === "[object Object]",
-);
+export const object = kind("a plain object", isObject);
 export const signal = kind(
   "an AbortSignal",
   (value) => typeof (value as AbortSignal | null)?.aborted === "boolean",
@@ -93,22 +104,17 @@ export function valuesOf(check: Check): Check {
 export function options<T extends object>(
   given: T | undefined,
   known: Record<keyof NoInfer<T>, Check>,
+  onUnknown = (key: string): void => {
+    throw new TypeError(`there is no option ${key}, only ${Object.keys(known).join(", ")}`);
+  },
 ): void {
   if (given === undefined) return;
   object("the options", given);
   for (const key in given) {
     if (given[key] === undefined) continue;
-    if (!Object.hasOwn(known, key)) {
-      throw new TypeError(`there is no option ${key}, only ${Object.keys(known).join(", ")}`);
-    }
-    known[key](key, given[key]);
+    if (Object.hasOwn(known, key)) known[key](key, given[key]);
+    else onUnknown(key);
   }
-}
-
-/** Returns the signal of a call that has no other option. */
-export function onlySignal(given: { signal?: AbortSignal } | undefined): AbortSignal | undefined {
-  options(given, { signal });
-  return given?.signal;
 }
 
 /** Throws if a function of the application has returned a generator, whose code has not run. */

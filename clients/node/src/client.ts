@@ -26,6 +26,8 @@ import {
 } from "./generated/taffrail/v1/group_service_pb.js";
 import { Anchor, type StartPosition, StartPositionSchema } from "./generated/taffrail/v1/log_service_pb.js";
 import { withJson } from "./json.js";
+import * as lenient from "./lenient.js";
+import type { Log } from "./log.js";
 import { Member, type Registry } from "./member.js";
 import type * as options from "./options.js";
 import type { Producer } from "./producer.js";
@@ -39,7 +41,7 @@ import { unlessAborted } from "./waiting.js";
 import { Writer, WRITER_OPTIONS } from "./writer.js";
 
 const [admin, groups] = [AdminService.method, GroupService.method];
-const SEND_OPTIONS = { partition: check.index, signal: check.signal };
+const SEND_OPTIONS = { partition: check.index, signal: lenient.signal };
 
 function startPosition(start: options.Start = "earliest"): StartPosition {
   const at = (to: MessageInitShape<typeof StartPositionSchema>["at"]): StartPosition =>
@@ -54,6 +56,7 @@ function startPosition(start: options.Start = "earliest"): StartPosition {
 /** Connection to a cluster. One is enough for a process. */
 export class Client implements AsyncDisposable {
   readonly #connection: Connection;
+  readonly #log: Log;
   readonly #producer: Producer;
   readonly #clientId: string;
   readonly #registry: Registry = { members: new Set(), isClosing: false };
@@ -63,8 +66,12 @@ export class Client implements AsyncDisposable {
   /** @internal */
   constructor(connection: Connection, producer: Producer, clientId: string) {
     [this.#connection, this.#producer, this.#clientId] = [connection, producer, clientId];
+    this.#log = connection.log;
     this.#forgetExit = atExit({
-      beforeExit: () => producer.hurry(),
+      beforeExit: () => {
+        producer.hurry();
+        void Member.endLingering(this.#registry);
+      },
       exit: () => {
         producer.drop(
           new TaffrailError(
@@ -85,8 +92,8 @@ export class Client implements AsyncDisposable {
   send(topic: string, record: NewRecord, given?: options.SendOptions): Promise<Stored> {
     try {
       check.name("the topic", topic);
-      check.options(given, SEND_OPTIONS);
-      const prepared = prepare(record);
+      lenient.options(this.#log, "send", given, SEND_OPTIONS);
+      const prepared = prepare(record, this.#log);
       const span = SendSpan.start(topic);
       if (!span) return this.#producer.send(topic, prepared, given?.partition, given?.signal);
       span.mark(prepared);
@@ -101,11 +108,11 @@ export class Client implements AsyncDisposable {
     try {
       check.name("the topic", topic);
       check.list("the records", records);
-      check.options(given, { ...SEND_OPTIONS, expectedOffset: check.offset });
+      lenient.options(this.#log, "append", given, { ...SEND_OPTIONS, expectedOffset: check.offset });
       if (records.length === 0) throw new RangeError("append needs at least one record");
       const { partition = 0, expectedOffset, signal } = given;
       const offset = expectedOffset === undefined ? undefined : BigInt(expectedOffset);
-      const prepared = Array.from(records, prepare);
+      const prepared = Array.from(records, (record) => prepare(record, this.#log));
       const append = (): Promise<Stored> => this.#producer.append(topic, prepared, partition, offset, signal);
       const span = SendSpan.start(topic);
       prepared.forEach((record) => span?.mark(record));
@@ -117,14 +124,13 @@ export class Client implements AsyncDisposable {
 
   /** Resolves when no record waits for room in the buffer. Await it in a loop that does not await `send`. */
   async ready(given?: options.Abortable): Promise<void> {
-    const signal = check.onlySignal(given);
+    const signal = lenient.onlySignal(this.#log, "ready", given);
     await unlessAborted(this.#producer.ready(), signal);
   }
 
   /** Waits for all records that are being sent. Rejects if one of them fails. After a signal, they stay buffered. */
   async flush(given?: options.Abortable): Promise<void> {
-    const signal = check.onlySignal(given);
-    this.#requireOpen();
+    const signal = lenient.onlySignal(this.#log, "flush", given);
     await unlessAborted(this.#producer.flush(), signal);
   }
 
@@ -145,7 +151,7 @@ export class Client implements AsyncDisposable {
    */
   transactionalProducer(group: string, given: options.TransactionOptions = {}): TransactionalProducer {
     check.name("the group", group);
-    check.options(given, WRITER_OPTIONS);
+    lenient.options(this.#log, "transactionalProducer", given, WRITER_OPTIONS);
     this.#requireOpen();
     return new TransactionalProducer(new Writer(this.#connection, group, given, this.#writers));
   }
@@ -153,14 +159,14 @@ export class Client implements AsyncDisposable {
   /** Returns a member of a group, which shares the partitions with the other members. */
   consume(topics: string | string[], given: options.ConsumeOptions): Consumer {
     check.listOf(check.name)("the topics", [topics].flat());
-    check.options(given, {
+    lenient.options(this.#log, "consume", given, {
       group: check.name,
       start: check.start,
-      autoCommit: check.flag,
-      memberId: check.text,
-      rejoinTimeoutMs: check.index,
-      releaseTimeoutMs: check.index,
-      signal: check.signal,
+      autoCommit: lenient.flag,
+      memberId: lenient.text,
+      rejoinTimeoutMs: lenient.index,
+      releaseTimeoutMs: lenient.index,
+      signal: lenient.signal,
       onAssigned: check.callback,
       onRevoked: check.callback,
       onLost: check.callback,
@@ -170,12 +176,12 @@ export class Client implements AsyncDisposable {
     if (typeof given.start === "number" && given.start >= 0)
       throw new RangeError("a group cannot start at an offset: return offsets from onAssigned");
     const membership = {
-      groupId: given.group,
-      topics: [topics].flat(),
+      groupId: String(given.group),
+      topics: [topics].flat().map(String),
       start: startPosition(given.start),
-      memberId: given.memberId,
-      rejoinTimeoutMs: given.rejoinTimeoutMs,
-      releaseTimeoutMs: given.releaseTimeoutMs,
+      memberId: String(given.memberId ?? ""),
+      rejoinTimeoutMs: Number(given.rejoinTimeoutMs ?? 0),
+      releaseTimeoutMs: Number(given.releaseTimeoutMs ?? 0),
       clientId: this.#clientId,
     };
     return new Consumer(
@@ -189,14 +195,21 @@ export class Client implements AsyncDisposable {
   /** Returns a reader without a group. From "latest", it gets all that this client sends after the call. */
   read(topic: string, given: options.ReadOptions = {}): Reader {
     check.name("the topic", topic);
-    check.options(given, {
+    lenient.options(this.#log, "read", given, {
       start: check.start,
-      untilEnd: check.flag,
-      partitions: check.listOf(check.index),
-      signal: check.signal,
+      untilEnd: lenient.flag,
+      partitions: lenient.orEmpty(check.listOf(lenient.orDigits(check.index))),
+      signal: lenient.signal,
     });
     const { start, untilEnd, partitions } = given;
-    const terms = { reader: { topic, start: startPosition(start), untilEnd, partitions } };
+    const terms = {
+      reader: {
+        topic: String(topic),
+        start: startPosition(start),
+        untilEnd: Boolean(untilEnd),
+        partitions: Array.from(partitions ?? [], Number),
+      },
+    };
     const reader = new Reader(this.#subscribe(terms, false, given));
     if (start === "latest") this.#producer.holdUntil(topic, reader.ready());
     return reader;
@@ -209,7 +222,13 @@ export class Client implements AsyncDisposable {
   ): Member {
     this.#requireOpen();
     const subscription = new Subscription(this.#connection, create(ConsumeOpenSchema, terms), autoCommit);
-    return new Member(subscription, { ...given }, this.#registry);
+    const kept = {
+      signal: given.signal,
+      onAssigned: given.onAssigned?.bind(given),
+      onRevoked: given.onRevoked?.bind(given),
+      onLost: given.onLost?.bind(given),
+    };
+    return new Member(subscription, kept, this.#registry);
   }
 
   /** Calls any unary method of the services in `taffrail/v1/*`, with retries. */
@@ -220,20 +239,24 @@ export class Client implements AsyncDisposable {
   ): Promise<MessageShape<O>> {
     if (method?.methodKind !== "unary")
       throw new TypeError("call needs a unary method of a generated service");
-    const fields = ["$typeName", "$unknown", ...method.input.members.map((each) => each.localName)];
-    const unknown = Object.keys(request ?? {}).find((name) => !fields.includes(name));
-    if (unknown) throw new TypeError(`${method.input.name} has no field ${unknown}`);
-    return withJson(await this.#connection.call(method, request, check.onlySignal(given)));
+    const fields = method.input.members.map((each) => each.localName);
+    for (const name of Object.keys(request ?? {})) {
+      if (!name.startsWith("$") && !fields.includes(name))
+        lenient.ignore(this.#log, method.input.name, request, name, fields);
+    }
+    return withJson(
+      await this.#connection.call(method, request, lenient.onlySignal(this.#log, method.localName, given)),
+    );
   }
 
   async createTopic(topic: string, given: options.TopicOptions = {}): Promise<void> {
     check.name("the topic", topic);
-    check.options(given, {
-      partitions: check.index,
-      replicas: check.index,
-      config: check.valuesOf(check.text),
-      existOk: check.flag,
-      signal: check.signal,
+    lenient.options(this.#log, "createTopic", given, {
+      partitions: lenient.index,
+      replicas: lenient.index,
+      config: lenient.orEmpty(check.valuesOf(lenient.setting)),
+      existOk: lenient.flag,
+      signal: lenient.signal,
     });
     const request = {
       topic,
@@ -251,13 +274,18 @@ export class Client implements AsyncDisposable {
   /** Raises the number of partitions. Keys map to other partitions afterwards. */
   async addPartitions(topic: string, total: number, given?: options.Abortable): Promise<void> {
     check.name("the topic", topic);
-    check.count("the number of partitions", total);
+    lenient.orDigits(check.count)("the number of partitions", total);
     await this.call(admin.createPartitions, { topic, partitionCount: total }, given);
   }
 
   async deleteTopic(topic: string, given?: options.Abortable): Promise<void> {
     check.name("the topic", topic);
-    await this.#connection.change(admin.deleteTopic, { topic }, "UNKNOWN_TOPIC", check.onlySignal(given));
+    await this.#connection.change(
+      admin.deleteTopic,
+      { topic },
+      "UNKNOWN_TOPIC",
+      lenient.onlySignal(this.#log, "deleteTopic", given),
+    );
   }
 
   async listTopics(given?: options.Abortable): Promise<TopicSummary[]> {
@@ -299,8 +327,9 @@ export class Client implements AsyncDisposable {
     given: options.Abortable & { topic?: string } = {},
   ): Promise<void> {
     check.name("the group", groupId);
-    check.start("the new position", to);
-    check.options(given, { topic: check.name, signal: check.signal });
+    if (to === undefined) this.#log.once('resetGroup has no position, so it takes "earliest"');
+    else check.start("the new position", to);
+    lenient.options(this.#log, "resetGroup", given, { topic: lenient.text, signal: lenient.signal });
     const target = { case: "to", value: startPosition(to) } as const;
     const { results } = await this.call(
       groups.resetGroupOffsets,
@@ -313,7 +342,9 @@ export class Client implements AsyncDisposable {
 
   async deleteGroup(groupId: string, given?: options.Abortable): Promise<void> {
     check.name("the group", groupId);
-    await this.#connection.change(groups.deleteGroup, { groupId }, "UNKNOWN_GROUP", check.onlySignal(given));
+    const signal = lenient.onlySignal(this.#log, "deleteGroup", given);
+    await unlessAborted(Member.endLingering(this.#registry, groupId), signal);
+    await this.#connection.change(groups.deleteGroup, { groupId }, "UNKNOWN_GROUP", signal);
   }
 
   /**
@@ -321,7 +352,7 @@ export class Client implements AsyncDisposable {
    * the remaining records fail. Also rejects if a record has failed whose `send` was aborted before.
    */
   async close(given?: options.Abortable): Promise<void> {
-    const signal = check.onlySignal(given);
+    const signal = lenient.onlySignal(this.#log, "close", given);
     const { members } = this.#registry;
     this.#registry.isClosing = true;
     const leaving = [...members].map((member) => member.close(signal));
@@ -334,7 +365,7 @@ export class Client implements AsyncDisposable {
       this.#connection.close();
       await Promise.allSettled([this.#producer.stop(), ...steps]);
       this.#producer.unreported = undefined;
-      this.#connection.log.flush();
+      this.#log.flush();
       this.#forgetExit();
     }
   }

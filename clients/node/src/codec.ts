@@ -4,6 +4,8 @@ import { types } from "node:util";
 import { gunzipSync } from "node:zlib";
 import type { Codec } from "./compression.js";
 import { Compression, type RecordBatch } from "./generated/taffrail/v1/records_pb.js";
+import { ignore } from "./lenient.js";
+import type { Log } from "./log.js";
 import type { ConsumedRecord, Data, NewRecord } from "./records.js";
 
 const RECORD_OVERHEAD_BYTES = 26; // tags, lengths and the timestamp
@@ -30,7 +32,7 @@ function toBytes(data: Data): Uint8Array {
   throw new TypeError(`expected a string or a Uint8Array, but found ${typeof data}`);
 }
 
-function checkFields(record: NewRecord): void {
+function checkFields(record: NewRecord, log: Log): void {
   if (typeof record !== "object" || record?.value === undefined) {
     throw new TypeError("expected a record such as { key, value }, with the value null for a tombstone");
   }
@@ -38,18 +40,18 @@ function checkFields(record: NewRecord): void {
     if (field === "value" || field === "key" || field === "headers" || field === "timestampMs") continue;
     if ("offset" in record) return; // a consumed record is forwarded
     if (record[field as keyof NewRecord] === undefined) continue;
-    throw new TypeError(`a record has no field ${field}, only key, value, headers and timestampMs`);
+    ignore(log, "a record", record, field, ["key", "value", "headers", "timestampMs"]);
   }
 }
 
 function toHeader(pair: readonly [string, Data]): readonly [Uint8Array, Uint8Array] {
-  if (typeof pair !== "object" || pair.length !== 2)
+  if (typeof pair !== "object" || !(pair.length >= 2))
     throw new TypeError("expected a header as [name, value]");
   return [Buffer.from(String(pair[0])), toBytes(pair[1])];
 }
 
-export function prepare(record: NewRecord): Prepared {
-  checkFields(record);
+export function prepare(record: NewRecord, log: Log): Prepared {
+  checkFields(record, log);
   const key = record.key === undefined || record.key === null ? null : toBytes(record.key);
   const value = record.value === null ? null : toBytes(record.value);
   const timeMs = record.timestampMs ?? Date.now();

@@ -4,6 +4,7 @@ import { Client } from "./client.js";
 import { loadCodec } from "./compression.js";
 import { Connection } from "./connection.js";
 import { TaffrailError } from "./errors.js";
+import * as lenient from "./lenient.js";
 import { Log } from "./log.js";
 import type { ConnectOptions, Settings } from "./options.js";
 import { Producer } from "./producer.js";
@@ -20,10 +21,10 @@ const DEFAULTS: Settings = {
   warn: (message) => console.warn(`taffrail: ${message}`),
 };
 const CREDENTIALS = {
-  tlsCa: check.text,
-  tlsCert: check.text,
-  tlsKey: check.text,
-  tokenFile: check.text,
+  tlsCa: lenient.file,
+  tlsCert: lenient.file,
+  tlsKey: lenient.file,
+  tokenFile: lenient.file,
   tlsCaPem: check.data,
   tlsCertPem: check.data,
   tlsKeyPem: check.data,
@@ -39,10 +40,10 @@ const OPTIONS = {
   requestTimeoutMs: check.positive,
   connectTimeoutMs: check.positive,
   warn: check.callback,
-  profile: check.text,
+  profile: lenient.text,
   clientId: check.name,
   waitForBroker: check.flag,
-  signal: check.signal,
+  signal: lenient.signal,
 };
 
 /**
@@ -53,7 +54,8 @@ export async function connect(
   bootstrap?: string | readonly string[],
   given: ConnectOptions = {},
 ): Promise<Client> {
-  const addresses = bootstrap === undefined ? undefined : [bootstrap].flat();
+  const addresses =
+    bootstrap === undefined || (bootstrap === null && given.profile) ? undefined : [bootstrap].flat();
   check.listOf(check.text)("the addresses", addresses ?? []);
   check.options(given, OPTIONS);
   const { profile, clientId = "taffrail-node", waitForBroker = true, signal } = given;
@@ -80,7 +82,8 @@ async function greet(connection: Connection, timeoutMs: number, signal?: AbortSi
 
 /** Returns the defined options that a table names. */
 function picked(given: ConnectOptions, table: object): ConnectOptions {
+  const names = Object.keys(table) as (keyof ConnectOptions)[];
   return Object.fromEntries(
-    Object.entries(given).filter(([name, value]) => name in table && value !== undefined),
+    names.filter((name) => given[name] !== undefined).map((name) => [name, given[name]]),
   );
 }

@@ -7,6 +7,7 @@ import { Failures } from "./failures.js";
 import { type Chunk, type Holding, keyOf } from "./holding.js";
 import type { Inbox } from "./inbox.js";
 import { LagWatch } from "./lag.js";
+import * as lenient from "./lenient.js";
 import { namesOf } from "./listener.js";
 import { nextList, recordsOf } from "./lists.js";
 import type { Member } from "./member.js";
@@ -42,7 +43,7 @@ export class Consumer extends Reader {
   readonly #connection: Connection;
   readonly #writers: Set<Writer>;
   readonly #lag: LagWatch;
-  #form?: "transactions" | "concurrent" | "batches";
+  #form?: "transactions" | "concurrent" | "batches" | "poll";
   #handler?: unknown;
   /** List of the last poll. Undefined once a poll has met `stop`. */
   #polled: Chunk[] | undefined = [];
@@ -68,7 +69,7 @@ export class Consumer extends Reader {
     const { concurrency = 1 } = options;
     await this.#handle(handler, options, "retry", (failures) => {
       if (concurrency > 1) this.#form = "concurrent";
-      return new Processor(this.#member, handler, failures, concurrency).run();
+      return new Processor(this.#member, handler, failures, concurrency, "process").run();
     });
   }
 
@@ -86,16 +87,19 @@ export class Consumer extends Reader {
     });
   }
 
-  /** Like `process` with one handler at a time, but by default it skips a record after its last attempt. */
+  /**
+   * Like `process` with one handler at a time, but by default it skips a record after its last attempt.
+   * After a `pause`, the attempts count from 1 again.
+   */
   async run(handler: Handler, options: RetryOptions = {}): Promise<void> {
-    check.options(options, RETRY_OPTIONS);
+    lenient.options(this.#connection.log, "run", options, RETRY_OPTIONS);
     await this.#handle(handler, options, "skip", (failures) => {
       if (!options.onFailure && !options.deadLetter && options.attempts !== Infinity) {
         this.#member.subscription.warn(
           'records that keep failing will be skipped; set onFailure to "retry", "stop", "deadLetter" or "skip"',
         );
       }
-      return new Processor(this.#member, handler, failures, 1).run();
+      return new Processor(this.#member, handler, failures, 1, "run").run();
     });
   }
 
@@ -129,6 +133,7 @@ export class Consumer extends Reader {
     const { maxRecords = LIST_RECORDS, timeoutMs = LIST_MS, signal } = options;
     if (!this.#polled) throw closed("consumer");
     this.#member.enter();
+    this.#form = "poll";
     for (const chunk of this.#polled.splice(0)) {
       chunk.done = chunk.given;
       this.#member.subscription.counters.processed += chunk.given;
@@ -153,7 +158,10 @@ export class Consumer extends Reader {
    */
   async runTransactions(handler: TransactionHandler, options: TransformOptions = {}): Promise<void> {
     check.callback("the handler", handler);
-    check.options(options, { ...WRITER_OPTIONS, maxRecords: check.count });
+    lenient.options(this.#connection.log, "runTransactions", options, {
+      ...WRITER_OPTIONS,
+      maxRecords: check.count,
+    });
     const writer = new Writer(
       this.#connection,
       this.#inbox.terms.membership?.groupId ?? "",
@@ -163,9 +171,7 @@ export class Consumer extends Reader {
     try {
       await this.#member.during(() => {
         [this.#form, this.#inbox.autoCommit, this.#member.listener.maySeek] = ["transactions", false, false];
-        return new Transformer(this.#member, handler, writer, this.#connection).run(
-          options.maxRecords ?? 1_000,
-        );
+        return new Transformer(this.#member, handler, writer, this.#connection).run(options.maxRecords);
       });
     } finally {
       await Writer.closeBriefly([writer]);
@@ -182,13 +188,16 @@ export class Consumer extends Reader {
    * this member has lost are left out; their next owner repeats the records.
    */
   commit(options?: Abortable): Promise<void>;
-  async commit(first: ConsumedRecord | Abortable = {}, second?: Abortable): Promise<boolean | void> {
+  async commit(...given: [(ConsumedRecord | Abortable)?, Abortable?]): Promise<boolean | void> {
+    const [first = {}, second] = given;
+    if (given.length === 1 && given[0] === undefined) this.#noteMissingRecord();
     check.object("the argument of commit", first);
     const [record, options] = "offset" in first ? [first, second] : [undefined, first];
     if (!record && second) throw new TypeError("expected a record before the options of commit");
-    const signal = check.onlySignal(options);
+    const signal = lenient.onlySignal(this.#connection.log, "commit", options);
     this.#refuseInTransactions("commit");
-    if (this.#member.hasLeft && !this.#member.isComplete) throw closed("consumer");
+    if (this.#member.hasLeft && !this.#inbox.isAllCommitted) throw closed("consumer");
+    if (!record) this.#member.noteCommitOfAll();
     const isInHandler = this.#member.calls.caller === this.#handler;
     if (isInHandler && (this.#form === "concurrent" || (this.#form === "batches" && !record))) {
       throw new check.WrongUse(
@@ -197,12 +206,19 @@ export class Consumer extends Reader {
     }
     const { subscription } = this.#member;
     if (subscription.seeks.isChecking) await unlessAborted(subscription.sought(), signal);
-    // Only the handler knows whether its record is finished.
-    const scope = !this.#handler || isInHandler ? "given" : "done";
+    // Only the handler or loop knows whether its record is finished.
+    const scope = isInHandler ? "given" : "done";
     const wanted = record ? this.#inbox.commitRecord(record) : this.#inbox.commit(scope);
     const isStored = wanted !== undefined && (await unlessAborted(subscription.stored(wanted), signal));
     await this.#member.committed();
     if (record) return isStored;
+  }
+
+  /** Only warns in other loops than `poll`, where released programs pass on their absent options. */
+  #noteMissingRecord(): void {
+    const message = "commit(undefined) covers all records so far: pass a record, or no argument";
+    if (this.#form === "poll") throw new check.WrongUse(message);
+    this.#connection.log.once(message);
   }
 
   /** Returns the partitions that this member reads. After the session timeout without a broker, it has none. */
@@ -239,7 +255,7 @@ export class Consumer extends Reader {
 
   #change(method: string, topic: string, partition: number, how: (holding: Holding) => void): boolean {
     check.name("the topic", topic);
-    check.index("the partition", partition);
+    lenient.orDigits(check.index)("the partition", partition);
     const { subscription, hasLeft } = this.#member;
     if (!subscription.hasStarted)
       subscription.warn(`${method} has no effect before the loop; use the option onAssigned`);

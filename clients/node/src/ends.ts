@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { ATTEMPT_MS, type Connection } from "./connection.js";
-import {
-  Anchor,
-  type Isolation,
-  LogService,
-  type OffsetResult,
-} from "./generated/taffrail/v1/log_service_pb.js";
+import { fromStatus } from "./errors.js";
+import { Anchor, Isolation, LogService, type OffsetResult } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Holding } from "./holding.js";
 
 export const MAX_QUERIES = 10_000;
@@ -29,4 +25,18 @@ export async function listEnds(
     signal,
   );
   return results;
+}
+
+/** Asks once which of the partitions' topics are deleted, or have been created again. */
+export async function deletedTopics(
+  connection: Connection,
+  holdings: Holding[],
+  signal: AbortSignal,
+): Promise<string[]> {
+  const byTopic = new Map(holdings.map((each) => [each.granted.topic, each]));
+  const results = await listEnds(connection, [...byTopic.values()], Isolation.READ_UNCOMMITTED, signal);
+  return [...byTopic.keys()].filter((_, index) => {
+    const error = results[index]?.error;
+    return error && fromStatus(error).reason === "UNKNOWN_TOPIC";
+  });
 }

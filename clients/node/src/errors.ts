@@ -5,6 +5,7 @@ import { type ServiceError, status as Code } from "@grpc/grpc-js";
 import { ErrorInfoSchema, RetryInfoSchema } from "./generated/google/rpc/error_details_pb.js";
 import { type Status, StatusSchema } from "./generated/google/rpc/status_pb.js";
 
+const MAX_CAUSES = 100;
 const PASSING = ["CANCELLED", "INTERNAL", "UNKNOWN", "RESOURCE_EXHAUSTED", "STALE_EPOCH", "WRONG_CLUSTER"];
 const NEEDS_NEW_EPOCH = ["UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED"];
 const NOT_STORED = [
@@ -87,4 +88,15 @@ export function fromCall(failure: ServiceError, address: string): TaffrailError 
 /** Returns an unexpected exception as a final failure, so that no caller waits for ever. */
 export function asFailure(thrown: unknown): TaffrailError {
   return thrown instanceof TaffrailError ? thrown : new TaffrailError(String(thrown), "ABORTED");
+}
+
+/** Returns a thrown value and the errors that it wraps, the outer ones first. */
+export function withCauses(thrown: unknown): unknown[] {
+  const all = new Set([thrown]);
+  for (const each of all) {
+    const { cause, errors } = Object(each) as Partial<AggregateError>;
+    for (const inner of [cause, ...(Array.isArray(errors) ? (errors as unknown[]) : [])])
+      if (inner && all.size < MAX_CAUSES) all.add(inner);
+  }
+  return [...all];
 }

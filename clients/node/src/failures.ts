@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { prepare } from "./codec.js";
-import { asFailure, isPassing } from "./errors.js";
+import { asFailure, isPassing, TaffrailError } from "./errors.js";
 import { summary, withStack } from "./log.js";
 import { decide, type Policy, type Verdict } from "./policy.js";
 import type { Producer } from "./producer.js";
@@ -52,7 +52,7 @@ export class Failures {
     const error = summary(thrown);
     if (deadLetter) {
       const letter = letterOf(record, inbox.terms.membership?.groupId ?? "", attempts, error);
-      while (!(await this.#store(deadLetter, letter))) if (!isWanted()) return false;
+      while (!(await this.#store(deadLetter, letter, placeOf(record)))) if (!isWanted()) return false;
     }
     counters[deadLetter ? "deadLetters" : "skipped"]++;
     const outcome = deadLetter ? `is now in ${deadLetter}` : "is skipped";
@@ -60,13 +60,15 @@ export class Failures {
     return true;
   }
 
-  async #store(topic: string, letter: NewRecord): Promise<boolean> {
+  async #store(topic: string, letter: NewRecord, place: string): Promise<boolean> {
     try {
-      await this.producer.sendToFit(topic, prepare(letter));
+      await this.producer.sendToFit(topic, prepare(letter, this.subscription.log));
       return true;
     } catch (error) {
       if (isPassing(asFailure(error))) return false;
-      throw error;
+      const { details, code, reason, metadata, maybeStored } = asFailure(error);
+      const message = `cannot store the dead letter of ${place} in ${topic}: ${details}`;
+      throw new TaffrailError(message, code, reason, metadata, maybeStored);
     }
   }
 }

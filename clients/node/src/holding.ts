@@ -5,6 +5,7 @@ import { type GroupPosition, GroupPositionSchema } from "./generated/taffrail/v1
 import { type Origin, Stamp } from "./origin.js";
 import type { ConsumedRecord } from "./records.js";
 
+export const MAX_RESPONSE_BYTES = 1 << 20;
 const RECORD_BYTES = 64; // beside its data, so that empty records fill the buffer too
 
 /** Offset of the next record, and the leader epoch of the one before it. */
@@ -46,6 +47,7 @@ export class Holding {
   /** Not sent yet, because it may lie beyond the end of the log. */
   uncheckedSeek?: Position;
   paused = false;
+  pauses = 0;
   revoked = false;
   released = false;
   /** The application knows of the partition, and not yet of its end. */
@@ -67,6 +69,8 @@ export class Holding {
   rereadsUntil = 0;
   /** End of the last finished record. Unlike `finished`, it does not pass gaps. */
   #lastRecord?: Position;
+  /** End of the last record that the application has got, and returned unfinished. */
+  #lastReturned?: Position;
 
   constructor(
     readonly granted: GroupPosition,
@@ -86,6 +90,16 @@ export class Holding {
     return !this.released && this.#lastRecord !== undefined && isAfter(this.#lastRecord, this.processed);
   }
 
+  /** True if a commit of all given records would change nothing. */
+  get isAllCommitted(): boolean {
+    return (
+      this.released ||
+      ![this.#lastRecord, this.#lastReturned].some(
+        (end) => end && isAfter(end, this.processed) && isAfter(end, this.stored),
+      )
+    );
+  }
+
   /** Queues the records of a response, and returns their size. */
   receive(all: ConsumedRecord[], end: Position): number {
     const start = this.received;
@@ -101,6 +115,21 @@ export class Holding {
     this.queue.push(new Chunk(this, records, start, (this.received = end), bytes));
     this.flow.add(records.length, bytes);
     return bytes;
+  }
+
+  /** Joins the first queued chunks, up to the size of a response, so that a transaction still fits a request. */
+  join(maxRecords: number): void {
+    const [first] = this.queue;
+    if (!first) return;
+    let [count, length, bytes, end] = [1, first.records.length, first.bytes, first.end];
+    for (let next; (next = this.queue[count]); count++) {
+      if ((length += next.records.length) > maxRecords || bytes + next.bytes > MAX_RESPONSE_BYTES) break;
+      if ((next.records[0] ?? next.end).offset < end.offset) break; // after an unclean election
+      [bytes, end] = [bytes + next.bytes, next.end];
+    }
+    if (count === 1) return;
+    const records = this.queue.splice(0, count).flatMap((chunk) => chunk.records);
+    this.queue.unshift(new Chunk(this, records, first.start, end, bytes));
   }
 
   lend(): Chunk | undefined {
@@ -131,6 +160,8 @@ export class Holding {
 
   /** Queues the lent records again that `collect` has left. */
   takeBack(): void {
+    if (this.lent.some((chunk) => !chunk.void && chunk.given > chunk.done))
+      this.#lastReturned = this.after("given");
     for (const chunk of this.lent.splice(0).reverse()) {
       const { records, collected, end, bytes } = chunk;
       if (chunk.void || this.revoked) this.flow.remove(records.length - collected, bytes);
@@ -162,7 +193,7 @@ export class Holding {
   /** Keeps all records that have come so far from being committed. */
   invalidate(): void {
     this.origin = { ...this.origin };
-    this.#lastRecord = undefined;
+    this.#lastRecord = this.#lastReturned = undefined;
     this.lent.forEach((chunk) => (chunk.void = chunk.interrupted = true));
     this.clearQueue();
   }
@@ -181,7 +212,7 @@ export class Holding {
   }
 }
 
-/** Records of one response. */
+/** Records of one response, or of several that are joined. */
 export class Chunk {
   /** Records that the application has got, and finished. */
   given = 0;

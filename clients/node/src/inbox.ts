@@ -111,16 +111,17 @@ export class Inbox {
   #change({ lost, revoked, assigned }: AssignmentChanges): void {
     const gone = lost.flatMap((granted) => this.#find(granted) ?? []);
     gone.forEach((holding) => this.#forget(holding));
-    if (gone.length > 0) this.observer?.lost(gone);
     this.#each(revoked, (holding) => this.#revoke(holding));
     for (const granted of assigned) {
       if (this.#find(granted)) continue; // a reader gets its partitions again on each stream
       const holding = new Holding(granted, this);
       const former = this.holdings.get(holding.key);
       if (former) this.#forget(former);
+      if (former && !former.released && this.terms.membership) gone.push(former);
       this.holdings.set(holding.key, holding);
       this.#starting.add(holding);
     }
+    if (gone.length > 0) this.observer?.lost(gone);
   }
 
   #find(granted: GroupPosition): Holding | undefined {
@@ -318,6 +319,10 @@ export class Inbox {
     return this.terms.membership ? [...this.holdings.values()].filter((each) => each.isUncommitted) : [];
   }
 
+  get isAllCommitted(): boolean {
+    return [...this.holdings.values()].every((each) => each.isAllCommitted);
+  }
+
   /** Notes that a transaction has committed the given records of the chunk. */
   transacted(chunk: Chunk): void {
     const { holding, given } = chunk;
@@ -339,6 +344,7 @@ export class Inbox {
 
   pause(holding: Holding): void {
     holding.paused = true;
+    holding.pauses++;
     holding.interrupt();
     this.#regulate([holding]);
   }

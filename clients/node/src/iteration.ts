@@ -1,9 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
+import { type Caller, callersOf, isForAwait, readsAhead } from "./callers.js";
 import { WrongUse } from "./checks.js";
+import { Gatherer } from "./gatherer.js";
 import type { Chunk } from "./holding.js";
 import type { Member } from "./member.js";
 import type { ConsumedRecord } from "./records.js";
 import { TURN_MS } from "./subscription.js";
+
+const STREAM =
+  "a stream such as pipeline or Readable.from reads ahead, so records are committed before they are processed; use process or processBatches";
+const BY_HAND =
+  "next() is called without a native for await. After a race with a timer, or in a pool, that commits unprocessed records; use poll or process there";
 
 /** Loop that the application drives, usually with `for await`. */
 export class Iteration {
@@ -12,7 +19,10 @@ export class Iteration {
   /** Chunk whose last given record the application has. */
   #chunk?: Chunk;
   #turnEnd = 0;
-  #next?: () => unknown;
+  #lookUps = 0;
+  #firstLookUp?: Caller;
+  /** Stack of the first call of `next`. */
+  #callers?: Caller[];
 
   constructor(private readonly member: Member) {}
 
@@ -24,30 +34,50 @@ export class Iteration {
     return this.#guarded(this.#lists());
   }
 
+  /** Watches how the application calls `next`, because each call marks the former record as done. */
+  #guarded<T>(generator: AsyncGenerator<T, void>, shortcut?: () => T | undefined): AsyncGenerator<T, void> {
+    const resume = generator.next.bind(generator);
+    let next = (): Promise<IteratorResult<T, void>> => {
+      const value = shortcut?.();
+      if (value) return Promise.resolve({ value, done: false });
+      this.#callers ??= callersOf(next);
+      return this.#isWaiting && this.member.subscription.inbox.autoCommit ? this.#refuseOverlap() : resume();
+    };
+    const get = (): typeof next => {
+      // A `for await` looks the function up only once.
+      if (++this.#lookUps === 1) [this.#firstLookUp] = callersOf(get);
+      else if (this.#lookUps === 2) this.member.noteReadAhead(BY_HAND);
+      return next;
+    };
+    return Object.defineProperty(generator, "next", {
+      get,
+      set: (other: typeof next) => (next = other),
+      configurable: true,
+    });
+  }
+
   /**
    * Ends a member whose application asks again while it waits, as after a race with a timer. The first
    * promise would get a record that no code reads, and the second call would commit it.
    */
-  #guarded<T>(generator: AsyncGenerator<T, void>, shortcut?: () => T | undefined): AsyncGenerator<T, void> {
-    const { subscription } = this.member;
-    const next = generator.next.bind(generator);
-    this.#next = generator.next = () => {
-      const value = shortcut?.();
-      if (value) return Promise.resolve({ value, done: false });
-      if (!this.#isWaiting || !subscription.inbox.terms.membership) return next();
-      subscription.stop();
-      return Promise.reject(
-        new WrongUse(
-          "next() was called before the last one had resolved, which would skip a record: use poll to wait with a time limit",
-        ),
-      );
-    };
-    return generator;
+  #refuseOverlap(): Promise<never> {
+    this.member.subscription.stop();
+    return Promise.reject(
+      new WrongUse(
+        "next() was called before the last one had resolved, which would skip a record: use poll to wait with a time limit",
+      ),
+    );
   }
 
-  async #nextChunk(): Promise<Chunk | undefined> {
+  #enter(): void {
+    const callers = this.#callers ?? [];
+    this.member.enter({ origin: callers[0]?.origin, isByHand: !isForAwait(this.#firstLookUp, callers[0]) });
+    if (readsAhead(callers)) this.member.noteReadAhead(STREAM);
+  }
+
+  async #nextChunk(gatherer?: Gatherer): Promise<Chunk | undefined> {
     this.#isWaiting = true;
-    const chunk = await this.member.next().finally(() => (this.#isWaiting = false));
+    const chunk = await this.member.next(gatherer).finally(() => (this.#isWaiting = false));
     this.#wasStopped = !chunk;
     return chunk;
   }
@@ -73,7 +103,7 @@ export class Iteration {
 
   /** Yields the first record of each turn. */
   async *#records(): AsyncGenerator<ConsumedRecord, void> {
-    this.member.enter(this.#next);
+    this.#enter();
     try {
       for (let chunk; (chunk = await this.#nextChunk()); this.#chunk = undefined) {
         [this.#chunk, this.#turnEnd] = [chunk, performance.now() + TURN_MS];
@@ -87,9 +117,10 @@ export class Iteration {
   }
 
   async *#lists(): AsyncGenerator<ConsumedRecord[], void> {
-    this.member.enter(this.#next);
+    this.#enter();
     try {
-      for (let chunk; (chunk = await this.#nextChunk()); chunk.done = chunk.given) {
+      const gatherer = new Gatherer(this.member.subscription.inbox);
+      for (let chunk; (chunk = await this.#nextChunk(gatherer)); chunk.done = chunk.given) {
         chunk.given = chunk.records.length;
         yield [...chunk.records];
         this.member.subscription.counters.processed += chunk.given;

@@ -21,7 +21,7 @@ export class LagWatch {
     const { subscription } = this;
     if (subscription.hasStarted) this.#watching ??= this.#watch();
     const partitions = subscription.assignment().map(statsOf);
-    const isKnown = subscription.hasSession() && partitions.every((each) => each.lag !== null);
+    const isKnown = partitions.length > 0 && partitions.every((each) => each.lag !== null);
     const lag = isKnown ? partitions.reduce((sum, each) => sum + (each.lag ?? 0), 0) : null;
     return {
       healthy: subscription.isHealthy() && !subscription.isStopped,

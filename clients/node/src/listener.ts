@@ -4,7 +4,7 @@ import * as check from "./checks.js";
 import { type Holding, keyOf } from "./holding.js";
 import type { Inbox } from "./inbox.js";
 import type { AssignmentListener } from "./options.js";
-import { DEFAULT_BACKOFF_MS, RetryLater } from "./policy.js";
+import { DEFAULT_BACKOFF_MS, retryLaterIn } from "./policy.js";
 import type { PartitionOffset, TopicPartition } from "./records.js";
 import type { Seeks } from "./seeks.js";
 
@@ -54,8 +54,9 @@ export class Listener {
         this.#seek(holdings, (await this.calls.run(onAssigned, namesOf(holdings))) ?? []);
       holdings.forEach((holding) => this.inbox.start(holding));
     } catch (error) {
-      if (!(error instanceof RetryLater)) throw error;
-      this.#assignAt = performance.now() + (error.delayMs ?? DEFAULT_BACKOFF_MS);
+      const later = retryLaterIn(error);
+      if (!later) throw error;
+      this.#assignAt = performance.now() + (later.delayMs ?? DEFAULT_BACKOFF_MS);
     }
   }
 

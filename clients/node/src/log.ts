@@ -1,4 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+import { withCauses } from "./errors.js";
+
+const MAX_SHOWN_ERRORS = 5;
 const SUMMARY_MS = 5_000;
 const MAX_SUBJECTS = 1_000;
 const OUTAGE_MS = 2_000; // shorter interruptions are routine
@@ -9,6 +12,7 @@ type Message = (count: number) => string;
 /** Warnings of a client. */
 export class Log {
   readonly #recent = new Map<string, { count: number; message: Message }>();
+  readonly #logged = new Set<string>();
   #timer?: NodeJS.Timeout;
 
   constructor(private readonly write: (message: string) => unknown) {}
@@ -20,6 +24,13 @@ export class Log {
         `taffrail: ${message}\ntaffrail: the function in the option warn failed: ${summary(error)}`,
       ),
     );
+  }
+
+  /** Logs a mistake that a program may repeat with each record. */
+  once(message: string): void {
+    if (this.#logged.has(message) || this.#logged.size >= MAX_SUBJECTS) return;
+    this.#logged.add(message);
+    this.warn(message);
   }
 
   /** Logs the first event of a subject at once, and the sum of the later ones every few seconds. */
@@ -76,10 +87,17 @@ export function seconds(ms: number): string {
   return `${Math.round(ms / 1_000)} s`;
 }
 
-/** Returns any thrown value as text. */
+/** Returns any thrown value as text, with its causes. */
 export function summary(thrown: unknown): string {
+  return withCauses(thrown).slice(0, MAX_SHOWN_ERRORS).map(textOf).join("; caused by ");
+}
+
+/** Takes only the usual fields of a plain object, because others may hold a record. */
+function textOf(thrown: unknown): string {
   try {
-    return String(thrown);
+    const text = String(thrown);
+    const { code, message } = Object(thrown) as NodeJS.ErrnoException;
+    return (text === "[object Object]" && [code, message].filter(Boolean).join(": ")) || text;
   } catch {
     return "an object without a text";
   }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { callersOf, readsAhead } from "./callers.js";
+import { callersOf } from "./callers.js";
 import { Calls } from "./calls.js";
 import { WrongUse } from "./checks.js";
 import { closed } from "./errors.js";
+import type { Gatherer } from "./gatherer.js";
 import type { Chunk } from "./holding.js";
 import { Listener } from "./listener.js";
 import { seconds, summary, withStack } from "./log.js";
@@ -12,7 +13,15 @@ import type { Subscription } from "./subscription.js";
 import { onAbort } from "./waiting.js";
 
 const DEFAULT_RELEASE_MS = 60_000;
-const ITERATOR_MS = 10_000; // shorter, because the program may have dropped its iterator
+// Shorter waits, because the program may have dropped its iterator.
+const FOR_AWAIT_MS = 10_000;
+const BY_HAND_MS = 1_000;
+
+/** Function of the application that asks an iterator for records. */
+interface Driver {
+  origin?: string;
+  isByHand: boolean;
+}
 
 /** Members and readers of a client that have started. */
 export interface Registry {
@@ -26,10 +35,13 @@ export class Member {
   readonly listener: Listener;
   /** True once nothing more can be committed. */
   hasLeft = false;
-  /** True if it was stopped with all records committed, so that a last `commit` is no mistake. */
-  isComplete = false;
-  /** `driver` is the function with the `for await`. */
-  #loop?: { driver?: string; awaitsClose?: boolean };
+  isStoppedByHandler = false;
+  #loop?: { driver?: Driver; awaitsClose?: boolean };
+  /** Cause of the stop, unless the application has ended this member itself. */
+  #interruption?: "signal" | "client";
+  #readAhead?: string;
+  /** Resolves when the client's stopped members of this group have left, which may have the same id. */
+  #predecessors?: Promise<void>;
   /** Set while a stopped member stays for its last commit. */
   #lingering?: NodeJS.Timeout;
   #closing?: Promise<void>;
@@ -56,35 +68,45 @@ export class Member {
   // The loop
 
   /** Hands the member to its client and its signal. Throws if it is closed. */
-  register(): void {
+  #register(): void {
     if (this.#closing || this.#lingering || this.registry.isClosing)
       throw closed(this.#group ? "consumer" : "reader");
     if (this.#forgetSignal) return;
-    for (const other of this.registry.members)
-      if (other.#lingering && other.#group === this.#group) void other.#close();
+    if (this.#group) this.#predecessors = Member.endLingering(this.registry, this.#group);
     this.registry.members.add(this);
-    this.#forgetSignal = onAbort(this.options.signal, () => this.subscription.stop());
+    this.#forgetSignal = onAbort(this.options.signal, () => this.stop("signal"));
   }
 
-  /** Begins a loop or a poll. A loop that the application drives names the function that it calls. */
-  enter(next?: () => unknown): void {
-    this.register();
+  async ready(): Promise<void> {
+    this.#register();
+    await this.#predecessors;
+    await this.subscription.ready();
+  }
+
+  /** Begins a loop or a poll. */
+  enter(driver?: Driver): void {
+    this.#register();
     if (this.#loop)
       throw new WrongUse(
         "another loop or poll is in progress: to work in parallel, use process with concurrency",
       );
-    const driver = next && (callersOf(next)[0] ?? "");
     this.#loop = { driver };
-    if (driver && readsAhead(driver) && this.subscription.inbox.autoCommit) {
-      this.subscription.warn(
-        "a stream such as pipeline or Readable.from reads ahead, so records are committed before they are processed; use process or processBatches",
-      );
-    }
+  }
+
+  /** Notes that the loop may ask for records before the earlier ones are done. Warns once that commits them. */
+  noteReadAhead(warning: string): void {
+    this.#readAhead ??= `${this.subscription.name}: ${warning}`;
+    if (this.subscription.inbox.autoCommit) this.noteCommitOfAll();
+  }
+
+  noteCommitOfAll(): void {
+    if (this.#readAhead) this.subscription.log.once(this.#readAhead);
   }
 
   /** Gives way to the event loop, and runs the callbacks. Returns false if the loop must end. */
   async proceed(): Promise<boolean> {
     const { subscription } = this;
+    await this.#predecessors;
     subscription.start();
     await nextTurn(); // a loop that awaits no I/O would otherwise hold back commits and revocations
     if (!subscription.isStopped && subscription.inbox.hasChanges) await this.listener.report();
@@ -94,12 +116,12 @@ export class Member {
   }
 
   /** Finishes the current chunk, and waits for the next. Resolves with none at the end. */
-  async next(): Promise<Chunk | undefined> {
+  async next(source: Pick<Gatherer, "take"> = this.subscription.inbox): Promise<Chunk | undefined> {
     for (const { subscription } = this; ;) {
       const seen = subscription.changes;
       subscription.inbox.finish();
       if (!(await this.proceed())) return undefined;
-      const chunk = !this.#group || subscription.hasSession() ? subscription.inbox.take() : undefined;
+      const chunk = !this.#group || subscription.hasSession() ? source.take(performance.now()) : undefined;
       if (chunk || subscription.hasEnded) return chunk;
       await subscription.changedSince(seen);
     }
@@ -116,10 +138,20 @@ export class Member {
     const { inbox } = this.subscription;
     inbox.finish();
     this.exit();
-    this.isComplete = wasStopped && inbox.uncommitted().length === 0;
-    if (wasStopped && !this.isComplete && !this.#closing) return this.#linger();
+    if (wasStopped && inbox.uncommitted().length > 0 && !this.#closing) return this.#linger();
     await this.#close();
     if (wasStopped) this.#throwFarewellFailure(); // otherwise it could hide the loop's own error
+    if (wasStopped && inbox.terms.reader?.untilEnd) this.#reportEarlyEnd();
+  }
+
+  /** Keeps a part of the records from looking like all. The option `signal` promises an end without an error. */
+  #reportEarlyEnd(): void {
+    const { subscription } = this;
+    const holdings = [...subscription.inbox.holdings.values()];
+    if (subscription.isComplete && holdings.every(({ flow }) => flow.records === 0)) return;
+    if (this.#interruption === "client") throw closed();
+    if (this.#interruption)
+      subscription.warn("its signal has stopped it before the end, so records are missing");
   }
 
   /** Runs a loop that calls a handler. */
@@ -142,6 +174,12 @@ export class Member {
 
   // The end
 
+  stop(interruption?: "signal" | "client"): void {
+    if (!this.subscription.isStopped)
+      [this.isStoppedByHandler, this.#interruption] = [this.calls.caller !== undefined, interruption];
+    this.subscription.stop();
+  }
+
   #linger(): void {
     this.subscription.inbox.defersReleases = true;
     this.#lingering = setTimeout(() => {
@@ -149,20 +187,28 @@ export class Member {
         `leaving, because neither commit nor close followed within ${seconds(this.#releaseMs)} of stop`,
       );
       void this.#close();
-    }, this.#releaseMs);
+    }, this.#releaseMs).unref();
+    this.subscription.unref(); // it leaves at the end of the program
+  }
+
+  /** Closes the stopped members of a group, or of all groups, that stay for a last commit. */
+  static async endLingering({ members }: Registry, group?: string): Promise<void> {
+    const found = [...members].filter((each) => each.#lingering && (!group || each.#group === group));
+    await Promise.all(found.map((each) => each.#close()));
   }
 
   /** Called after a commit by hand. */
   async committed(): Promise<void> {
     if (!this.#lingering || this.#closing || this.subscription.inbox.uncommitted().length > 0) return;
-    this.isComplete = true;
     await this.#close();
   }
 
   /** Notes that the running code will wait for `close`, so that `close` does not wait for it. */
   #noteClose(): void {
     this.calls.noteClose();
-    if (this.#loop?.driver && callersOf(callersOf).includes(this.#loop.driver)) this.#loop.awaitsClose = true;
+    const loop = this.#loop;
+    if (loop?.driver && callersOf(callersOf).some((each) => each.origin === loop.driver?.origin))
+      loop.awaitsClose = true;
     this.subscription.notify();
   }
 
@@ -170,6 +216,7 @@ export class Member {
   async close(limit?: AbortSignal): Promise<void> {
     const hasLoop = this.#loop !== undefined;
     this.#noteClose();
+    if (this.registry.isClosing && !this.#loop?.awaitsClose) this.stop("client");
     const forget = onAbort(limit, () => this.subscription.cancel());
     await this.#close(limit ? Infinity : undefined).finally(forget);
     if (!hasLoop) this.#throwFarewellFailure();
@@ -189,10 +236,11 @@ export class Member {
     const { subscription } = this;
     clearTimeout(this.#lingering);
     subscription.stop();
-    const loopMs = this.#loop?.driver === undefined ? this.#releaseMs : ITERATOR_MS;
+    const driver = this.#loop?.driver;
+    const loopMs = patienceMs ?? (driver ? FOR_AWAIT_MS : this.#releaseMs);
     const isIdle = await this.#await(
       () => !this.#loop || this.#loop.awaitsClose === true,
-      patienceMs ?? loopMs,
+      driver?.isByHand ? BY_HAND_MS : loopMs,
     );
     if (isIdle) subscription.inbox.finish();
     await this.#farewell(patienceMs ?? this.#releaseMs);

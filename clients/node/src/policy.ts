@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import * as check from "./checks.js";
+import { withCauses } from "./errors.js";
+import { orDigits } from "./lenient.js";
 import type { RetryOptions } from "./options.js";
 
 const MAX_BACKOFF_MS = 30_000;
@@ -7,12 +9,12 @@ export const DEFAULT_BACKOFF_MS = 1_000;
 
 export const RETRY_OPTIONS = {
   onFailure: check.oneOf("retry", "stop", "deadLetter", "skip"),
-  attempts: check.attempts,
-  backoffMs: check.duration,
+  attempts: orDigits(check.attempts),
+  backoffMs: orDigits(check.duration),
   deadLetter: check.name,
 };
 
-/** Thrown by a handler to get the same records again, without spending an attempt. */
+/** Thrown by a handler to get the same records again, without spending an attempt. It may be a `cause`. */
 export class RetryLater extends Error {
   override readonly name = "RetryLater";
 
@@ -25,6 +27,10 @@ export class RetryLater extends Error {
       throw new check.WrongUse(`RetryLater takes milliseconds from 0, but found ${String(delayMs)}`);
     }
   }
+}
+
+export function retryLaterIn(thrown: unknown): RetryLater | undefined {
+  return withCauses(thrown).find((each) => each instanceof RetryLater);
 }
 
 export type Policy = Required<Omit<RetryOptions, "deadLetter">> & Pick<RetryOptions, "deadLetter">;
@@ -51,7 +57,12 @@ export function policyOf(given: RetryOptions, byDefault: "retry" | "skip", topic
   }
   if (deadLetter && topics.includes(deadLetter))
     throw new RangeError(`the dead letters in ${deadLetter} would be consumed again`);
-  return { onFailure, attempts: onFailure === "retry" ? Infinity : attempts, backoffMs, deadLetter };
+  return {
+    onFailure,
+    attempts: onFailure === "retry" ? Infinity : Number(attempts),
+    backoffMs: Number(backoffMs),
+    deadLetter,
+  };
 }
 
 export function decide(
@@ -60,9 +71,10 @@ export function decide(
   earlier: number,
 ): Verdict {
   const delayMs = Math.max(backoffMs, Math.min(backoffMs * 2 ** Math.min(earlier, 64), MAX_BACKOFF_MS));
-  if (thrown instanceof check.WrongUse) return { action: "stop", failures: earlier };
-  if (thrown instanceof RetryLater)
-    return { action: "retry", failures: earlier, delayMs: thrown.delayMs ?? delayMs };
+  if (withCauses(thrown).some((each) => each instanceof check.WrongUse))
+    return { action: "stop", failures: earlier };
+  const later = retryLaterIn(thrown);
+  if (later) return { action: "retry", failures: earlier, delayMs: later.delayMs ?? delayMs };
   const failures = earlier + 1;
   if (failures < attempts) return { action: "retry", failures, delayMs };
   return { action: onFailure === "stop" ? "stop" : "giveUp", failures };

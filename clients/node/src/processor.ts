@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+import { hasPromises, NOT_AWAITED, saved } from "./attempt.js";
+import { WrongUse } from "./checks.js";
 import type { Failures } from "./failures.js";
 import type { Holding } from "./holding.js";
 import type { Inbox } from "./inbox.js";
@@ -75,6 +77,8 @@ export class Processor {
     private readonly handler: (record: ConsumedRecord) => unknown,
     private readonly failures: Failures,
     concurrency: number,
+    /** "run" keeps what released programs rely on. */
+    private readonly form: "run" | "process",
   ) {
     this.#scheduler = new Scheduler(concurrency);
   }
@@ -138,12 +142,19 @@ export class Processor {
   async #attempt(task: Task<Feed>): Promise<void> {
     const { subscription, calls } = this.member;
     const { source, retries } = task.lane;
+    if (this.form === "run" && task.pauses !== source.holding.pauses) task.failures = 0;
+    task.pauses = source.holding.pauses;
+    const restore = this.form === "process" ? saved(task.record) : undefined;
     try {
       source.markOldest(this.#scheduler.concurrency === 1);
-      await calls.run(this.handler, task.record);
+      if (hasPromises(await calls.run(this.handler, task.record))) {
+        if (this.form === "process") throw new WrongUse(NOT_AWAITED);
+        subscription.log.once(NOT_AWAITED);
+      }
       subscription.counters.processed++;
       this.#scheduler.finish(task);
     } catch (thrown) {
+      restore?.();
       source.markOldest(false);
       await this.#settleFailure(task, thrown);
     }
@@ -160,7 +171,14 @@ export class Processor {
       if (verdict.action === "stop") throw thrown;
       if (verdict.action === "retry")
         return this.#scheduler.postpone(task, performance.now() + verdict.delayMs);
-      if (source.isValid && (await this.failures.giveUp(task.record, thrown, task.failures, isWanted))) {
+      // A shutdown may have caused the failure.
+      const isAtFault =
+        !this.member.subscription.isStopped || (this.form === "run" && this.member.isStoppedByHandler);
+      if (
+        isAtFault &&
+        source.isValid &&
+        (await this.failures.giveUp(task.record, thrown, task.failures, isWanted))
+      ) {
         return this.#scheduler.finish(task);
       }
     } catch (error) {

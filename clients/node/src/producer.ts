@@ -159,7 +159,6 @@ export class Producer {
   }
 
   async ready(): Promise<void> {
-    this.#requireOpen();
     if (now() > this.#turnEnd) {
       await nextTurn();
       this.#turnEnd = now() + TURN_MS;

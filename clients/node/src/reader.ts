@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import * as check from "./checks.js";
 import { Iteration } from "./iteration.js";
+import * as lenient from "./lenient.js";
 import type { Member } from "./member.js";
 import type { Abortable } from "./options.js";
 import type { ConsumedRecord } from "./records.js";
@@ -22,27 +23,28 @@ export class Reader implements AsyncIterable<ConsumedRecord>, AsyncDisposable {
 
   /** Yields lists of one partition's records. Asking for the next marks a list as done. */
   batches(): AsyncGenerator<ConsumedRecord[], void> {
-    if (arguments.length > 0) throw new TypeError("batches has no options: use processBatches or poll");
+    if (arguments.length > 0)
+      this.#member.subscription.log.once(
+        "batches ignores its arguments: for limits, use processBatches or poll",
+      );
     return new Iteration(this.#member).lists();
   }
 
   /** Begins before the loop does. Resolves when a member has joined, or a reader knows its start. */
   async ready(given?: Abortable): Promise<void> {
-    const signal = check.onlySignal(given);
-    this.#member.register();
-    await unlessAborted(this.#member.subscription.ready(), signal);
+    check.options(given, { signal: check.signal });
+    await unlessAborted(this.#member.ready(), given?.signal);
   }
 
   /** Ends the loop after the current record. */
   stop(): void {
-    this.#member.subscription.stop();
+    this.#member.stop();
   }
 
   /** Ends the reading after the records in progress. A member commits those that are done, and leaves its group. */
   async close(given?: Abortable): Promise<void> {
-    const signal = check.onlySignal(given);
+    const signal = lenient.onlySignal(this.#member.subscription.log, "close", given);
     await this.#member.close(signal);
-    this.#member.isComplete = false;
     signal?.throwIfAborted();
   }
 

@@ -39,7 +39,7 @@ export interface Counters {
 export interface ConsumerStats extends Counters {
   /** True if the member has joined, gets responses from its broker, and has not ended. */
   healthy: boolean;
-  /** Sum over the partitions, or null while it is unknown. */
+  /** Sum over the partitions, or null while it is unknown or the member has none. */
   lag: number | null;
   partitions: PartitionStats[];
 }

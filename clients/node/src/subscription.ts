@@ -3,6 +3,7 @@ import { type Channel, MAX_MESSAGE_BYTES } from "./channel.js";
 import { verify } from "./checksum.js";
 import { ACCEPTED, decode } from "./codec.js";
 import type { Connection } from "./connection.js";
+import { deletedTopics } from "./ends.js";
 import { asFailure, backoffMs, closed, isPassing, TaffrailError } from "./errors.js";
 import {
   type ConsumeOpen,
@@ -10,7 +11,7 @@ import {
   GroupService,
 } from "./generated/taffrail/v1/group_service_pb.js";
 import { Delivery } from "./generated/taffrail/v1/log_service_pb.js";
-import { type Holding, isAfter } from "./holding.js";
+import { type Holding, isAfter, MAX_RESPONSE_BYTES } from "./holding.js";
 import { Inbox, type Wanted } from "./inbox.js";
 import { type Log, Outage, seconds } from "./log.js";
 import { Seeks } from "./seeks.js";
@@ -42,6 +43,8 @@ export class Subscription {
   changes = 0;
   isStopped = false;
   hasEnded = false;
+  /** True if the broker has ended the stream with OK. */
+  isComplete = false;
   error?: TaffrailError;
   readonly #changed = new Signal();
   readonly #stopping = new AbortController();
@@ -53,6 +56,7 @@ export class Subscription {
   #silenceMs = 10_000; // until the broker names its session timeout
   #hasJoined = false;
   #hasExpired = false;
+  #ticker?: NodeJS.Timeout;
   #ticked = 0;
   #blocked = { ms: 0, until: -Infinity };
 
@@ -66,7 +70,7 @@ export class Subscription {
       MAX_MESSAGE_BYTES,
       ACCEPTED,
     ];
-    [terms.maxResponseBytes, terms.maxUncommittedBytes, terms.paced] = [1 << 20, 8 << 20, true];
+    [terms.maxResponseBytes, terms.maxUncommittedBytes, terms.paced] = [MAX_RESPONSE_BYTES, 8 << 20, true];
     terms.verifiesChecksums = true;
     this.seeks = new Seeks(this, connection, this.#cancellation.signal);
     this.log = connection.log;
@@ -172,8 +176,8 @@ export class Subscription {
   start(): void {
     if (this.hasStarted || this.isStopped) return;
     this.#ticked = performance.now();
-    const ticker = setInterval(() => this.#tick(performance.now()), TURN_MS);
-    this.#streaming = this.#keepStreaming().finally(() => clearInterval(ticker));
+    this.#ticker = setInterval(() => this.#tick(performance.now()), TURN_MS);
+    this.#streaming = this.#keepStreaming().finally(() => clearInterval(this.#ticker));
   }
 
   stop(): void {
@@ -181,6 +185,12 @@ export class Subscription {
     this.#stopping.abort();
     this.inbox.interrupt();
     this.notify();
+  }
+
+  /** Lets the process end although the present stream is open. */
+  unref(): void {
+    this.#ticker?.unref();
+    this.#stream?.channel.unref();
   }
 
   /** Makes the loop end with an error. */
@@ -241,6 +251,16 @@ export class Subscription {
         : "";
     this.counters.lostPartitions += holdings.length;
     this.warn(`lost ${listed(holdings)}, so uncommitted records will be repeated${cause}`);
+    void this.#reportDeletions(holdings);
+  }
+
+  async #reportDeletions(lost: Holding[]): Promise<void> {
+    for (const topic of await deletedTopics(this.connection, lost, this.stopped).catch(() => [])) {
+      this.counters.lastError = `topic ${topic} was deleted`;
+      this.warn(
+        `topic ${topic} was deleted, so its records will not come again; a new topic of that name is read from its start`,
+      );
+    }
   }
 
   async #keepStreaming(): Promise<void> {
@@ -255,6 +275,7 @@ export class Subscription {
       if (!error || !isPassing(error) || (error.reason === "MEMBER_EXISTS" && !this.#hasJoined)) {
         if (error) this.fail(error);
         else this.inbox.confirmAll();
+        this.isComplete = !error;
         break;
       }
       this.inbox.disconnect();
@@ -291,7 +312,8 @@ export class Subscription {
 
   #note({ joined, next, expectedOffset }: ConsumeResponse): void {
     if (joined?.unknownTopics.length && !this.#hasJoined) {
-      this.warn(`waiting for topics that do not exist: ${joined.unknownTopics.join(", ")}`);
+      this.counters.lastError = `waiting for topics that do not exist: ${joined.unknownTopics.join(", ")}`;
+      this.warn(this.counters.lastError);
     }
     if (joined) [this.#hasJoined, this.#silenceMs] = [true, joined.sessionTimeoutMs];
     if (next && expectedOffset !== undefined) {

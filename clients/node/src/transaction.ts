@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 import { create } from "@bufbuild/protobuf";
+import { hasPromises } from "./attempt.js";
 import { MAX_MESSAGE_BYTES } from "./channel.js";
 import * as check from "./checks.js";
 import { prepare } from "./codec.js";
 import { asFailure } from "./errors.js";
 import { NewRecordSchema } from "./generated/taffrail/v1/log_service_pb.js";
 import { type TopicRecords, TopicRecordsSchema } from "./generated/taffrail/v1/transaction_service_pb.js";
+import * as lenient from "./lenient.js";
+import { Log } from "./log.js";
 import type { NewRecord } from "./records.js";
 import { sampledTrace, SendSpan, type TraceHeaders } from "./tracing.js";
 import { type Output, tooLarge, type Writer } from "./writer.js";
@@ -16,6 +19,7 @@ const MAX_OPEN_SPANS = 10_000;
 export class Transaction {
   readonly #records: TopicRecords[] = [];
   readonly #spans: SendSpan[] = [];
+  #log = new Log(console.warn); // `run` sets that of the client
   #trace?: TraceHeaders;
   #size = 0;
   #failure?: Error;
@@ -27,7 +31,7 @@ export class Transaction {
     if (this.#ended) throw new Error("the transaction has ended");
     try {
       check.name("the topic", topic);
-      check.options(given, { partition: check.index });
+      lenient.options(this.#log, "send", given, { partition: check.index });
       this.#add(topic, record, given.partition);
     } catch (error) {
       this.#failure ??= error as Error;
@@ -36,7 +40,7 @@ export class Transaction {
   }
 
   #add(topic: string, record: NewRecord, partition: number | undefined): void {
-    const prepared = prepare(record);
+    const prepared = prepare(record, this.#log);
     const span = SendSpan.start(topic);
     span?.mark(prepared);
     if (span && this.#spans.length < MAX_OPEN_SPANS) this.#spans.push(span);
@@ -64,7 +68,7 @@ export class Transaction {
 
   /** Discards the transaction without an error. A consumer gets its records again. */
   abort(): void {
-    if (this.#ended) throw new Error("the transaction has ended");
+    if (this.#ended) this.#log.once("abort has no effect, because the function of the transaction has ended");
     this.#aborted = true;
   }
 
@@ -73,10 +77,12 @@ export class Transaction {
    * @internal
    */
   static async run(
+    log: Log,
     fill: (transaction: Transaction) => unknown,
     commit: (output: Output) => Promise<boolean>,
   ): Promise<boolean> {
     const transaction = new Transaction();
+    transaction.#log = log;
     let failure: string | undefined;
     try {
       const output = await transaction.#collect(fill);
@@ -92,7 +98,8 @@ export class Transaction {
 
   async #collect(fill: (transaction: Transaction) => unknown): Promise<Output | undefined> {
     try {
-      check.hasRun(await fill(this));
+      const result = check.hasRun(await fill(this));
+      if (hasPromises(result)) await Promise.all(result as unknown[]); // they may still send
     } finally {
       this.#ended = true;
     }
@@ -128,7 +135,7 @@ export class TransactionalProducer implements AsyncDisposable {
   async transaction(fill: (transaction: Transaction) => unknown): Promise<void> {
     check.callback("the body of a transaction", fill);
     this.#writer.requireOpen();
-    await Transaction.run(fill, async (output) => {
+    await Transaction.run(this.#writer.log, fill, async (output) => {
       await this.#inTurn(() =>
         output.records.length > 0 ? this.#writer.commit(output) : this.#writer.takeName(),
       );

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Connection } from "./connection.js";
 import { asFailure, backoffMs } from "./errors.js";
+import { Gatherer } from "./gatherer.js";
 import type { Chunk } from "./holding.js";
 import type { Member } from "./member.js";
 import type { ConsumedRecord } from "./records.js";
@@ -18,11 +19,12 @@ export class Transformer {
     private readonly connection: Connection,
   ) {}
 
-  async run(maxRecords: number): Promise<void> {
+  async run(maxRecords?: number): Promise<void> {
     const { inbox, counters } = this.member.subscription;
+    const gatherer = new Gatherer(inbox, maxRecords);
     await this.#takeName();
-    for (let chunk, aborts = 0; (chunk = await this.member.next());) {
-      chunk.given = Math.min(maxRecords, chunk.records.length);
+    for (let chunk, aborts = 0; (chunk = await this.member.next(gatherer));) {
+      chunk.given = Math.min(gatherer.maxRecords, chunk.records.length);
       if (await this.#transact(chunk)) {
         inbox.transacted(chunk);
         counters.processed += chunk.given;
@@ -51,6 +53,7 @@ export class Transformer {
     const memberId = subscription.inbox.terms.membership?.memberId;
     const warning = "a commit failed, so the consumer continues at the group's position";
     return Transaction.run(
+      subscription.log,
       (transaction) => calls.run((records) => this.handler(transaction, records), input),
       (output) => this.#succeeds(this.writer.commit(output, [chunk.span()], memberId), warning),
     );

@@ -9,13 +9,15 @@ import {
   type TopicRecords,
   TransactionService,
 } from "./generated/taffrail/v1/transaction_service_pb.js";
+import * as lenient from "./lenient.js";
+import type { Log } from "./log.js";
 import type { TransactionOptions } from "./options.js";
 import type { TraceHeaders } from "./tracing.js";
 
 const { openWriter, transact, closeWriter } = TransactionService.method;
 const CLOSE_MS = 3_000; // the cluster closes an unused writer by itself later
 
-export const WRITER_OPTIONS = { name: check.text, timeoutMs: check.index };
+export const WRITER_OPTIONS = { name: lenient.text, timeoutMs: check.index };
 
 /** Records of a transaction, with the trace of the first one that has one. */
 export interface Output {
@@ -42,6 +44,10 @@ export class Writer {
     /** Writers of the client that are open or have a name. */
     private readonly registry: Set<Writer> = new Set(),
   ) {}
+
+  get log(): Log {
+    return this.connection.log;
+  }
 
   requireOpen(): void {
     if (this.#closed) throw closed("producer");

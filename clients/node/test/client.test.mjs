@@ -5,10 +5,7 @@ import { describe, test } from "node:test";
 import { context, SpanKind, SpanStatusCode, trace } from "@opentelemetry/api";
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
 import { connect, traceContext } from "taffrail";
-import { node, relay, runNode, scene, until } from "./support.mjs";
-
-const program = (code) =>
-  runNode(["--input-type=module", "-e", `import { connect } from "taffrail"; ${code}`]);
+import { node, program, relay, scene, until } from "./support.mjs";
 
 describe("clients", { skip: !node }, () => {
   test("a program without close stores its records and ends", async (t) => {

@@ -27,6 +27,7 @@ describe("consumers", { skip: !node, concurrency: 4 }, () => {
       const running = run(consume(), async (record) => {
         state.hasBegun = true;
         await until(() => "closing" in state);
+        await sleep(1_500); // longer than the wait for an iterator without `for await`
         await client.send(topic, record);
       });
       await until(() => state.hasBegun);
@@ -202,12 +203,33 @@ describe("consumers", { skip: !node, concurrency: 4 }, () => {
     assert.equal((await abandoned).done, true);
   });
 
-  test("streams that read ahead cause a warning", async (t) => {
-    const { consume, log } = await scene(t);
-    for (const source of [consume(), Readable.from(consume().batches())]) {
-      void pipeline(source, new Writable({ objectMode: true, write: (_, __, done) => done() }));
+  test("a wait that was abandoned and has got a record causes a warning", async (t) => {
+    for (const autoCommit of [true, false]) {
+      const { consume, log } = await scene(t);
+      const consumer = consume({ autoCommit });
+      const records = consumer[Symbol.asyncIterator]();
+      await records.next();
+      await records.next();
+      if (!autoCommit) await consumer.commit();
+      assert.match(log.join(), /race with a timer/);
+      await records.return();
     }
-    await until(() => log.filter((line) => line.includes("reads ahead")).length === 2);
+  });
+
+  test("streams that read ahead cause a warning", async (t) => {
+    async function* values(records) {
+      for await (const record of records) yield record.value;
+    }
+    for (const stages of [
+      (consumer) => [consumer],
+      (consumer) => [consumer, values],
+      (consumer) => [Readable.from(consumer.batches())],
+      (consumer) => [Readable.from(values(consumer))],
+    ]) {
+      const { consume, log } = await scene(t);
+      void pipeline(...stages(consume()), new Writable({ objectMode: true, write: (_, __, done) => done() }));
+      await until(() => log.join().includes("reads ahead"));
+    }
   });
 
   test("a slow reader gets each record once, and reaches the end", async (t) => {
@@ -220,6 +242,19 @@ describe("consumers", { skip: !node, concurrency: 4 }, () => {
       if (offset < 2) await sleep(300); // longer than a turn, so that the partition is paused
     }
     assert.deepEqual(next, [103, 100, 100, 900]);
+  });
+
+  test("a reader that does not reach its end says so", async (t) => {
+    const { client, topic, log } = await scene(t);
+    const controller = new AbortController();
+    await forms.loop(client.read(topic, { untilEnd: true, signal: controller.signal }), () =>
+      controller.abort(),
+    );
+    assert.match(log.join(), /before the end/);
+    const closeFromOutside = () => new Promise((resolve) => setImmediate(() => resolve(void client.close())));
+    await assert.rejects(forms.loop(client.read(topic, { untilEnd: true }), closeFromOutside), {
+      reason: "CLIENT_CLOSED",
+    });
   });
 
   test("a reader from the latest record gets what is sent before its loop", async (t) => {

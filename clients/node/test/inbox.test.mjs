@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 import { create } from "@bufbuild/protobuf";
 import { ConsumeOpenSchema, ConsumeResponseSchema } from "../build/generated/taffrail/v1/group_service_pb.js";
+import { Gatherer } from "../build/gatherer.js";
 import { keyOf } from "../build/holding.js";
 import { Inbox } from "../build/inbox.js";
 
@@ -110,4 +111,35 @@ test("a new grant waits for the records of the lost one, which commit nothing", 
   assert.equal(inbox.takeLost().length, 1);
   respond({});
   assert.deepEqual(drain(), [0]);
+});
+
+test("a grant that replaces another is reported as a loss", () => {
+  const lost = [];
+  inbox = new Inbox(inbox.terms, true, { lost: ([each]) => lost.push(each.granted.grant) });
+  for (const grant of [1n, 2n]) respond({ changes: { assigned: [{ ...at(0), grant }] } });
+  assert.deepEqual(lost, [1n]);
+});
+
+for (const [cost, msOf, largest] of [
+  ["call", () => 200, 100],
+  ["record", (count) => 500 * count, 10],
+]) {
+  test(`small responses are joined as far as the time for each ${cost} allows`, () => {
+    const [gatherer, lists] = [new Gatherer(inbox, 100), []];
+    const offsets = [...Array(400).keys()];
+    offsets.forEach((offset) => deliver(offset));
+    for (let chunk, now = 0; (chunk = gatherer.take(now)); inbox.finish()) {
+      lists.push(chunk.records.map((record) => record.offset));
+      now += msOf((chunk.done = chunk.given = chunk.records.length));
+    }
+    assert.deepEqual(lists.flat(), offsets);
+    assert.equal(Math.max(...lists.map((list) => list.length)), largest);
+    assert.equal(lastSent.commits[0].position.offset, 400n);
+  });
+}
+
+test("joined responses are no larger than one can be", () => {
+  for (const offset of [0, 1, 2]) respond({ next: at(offset + 1) }, [{ offset, value: { length: 400_000 } }]);
+  inbox.ready()[0].join(100);
+  assert.equal(inbox.take().records.length, 2);
 });

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tests what needs no broker: wrong use, the log, and the declared dependencies.
 import assert from "node:assert/strict";
-import { getEventListeners } from "node:events";
+import { getEventListeners, once } from "node:events";
 import { createRequire } from "node:module";
 import { test } from "node:test";
+import { createServer } from "node:tls";
 import { inspect } from "node:util";
 import { connect, RetryLater } from "taffrail";
 import { AdminService } from "taffrail/v1/admin_service_pb";
@@ -35,14 +36,14 @@ test("wrong use is an error at once", async (t) => {
     () => client.send(undefined, record),
     () => client.send("t", "v"),
     () => client.send("t", { value: {} }),
-    () => client.send("t", { ...record, partition: 1 }),
     () => client.send("t", { ...record, headers: ["ab", "cd"] }),
-    () => client.send("t", record, { key: "k" }),
     () => client.send("t", record, { partition: -1 }),
     () => client.append("t", record),
-    () => client.append("t", [record], { offset: 0 }),
-    () => client.flush(1_000),
-    () => client.close(AbortSignal.abort()),
+    () => client.append("t", [record], { expected_offset: 0 }),
+    () => client.append("t", [record], { expectedOffset: null }),
+    () => client.consume("t", { group: "g", autocommit: false }),
+    () => client.call(AdminService.method.deleteTopic, { topic: "t", topic_id: "i" }),
+    () => consumer.process(handle, { workers: 2 }),
     () => client.read("t", "latest"),
     () => client.read("t", { start: new Date(NaN) }),
     () => client.consume("t"),
@@ -50,18 +51,12 @@ test("wrong use is an error at once", async (t) => {
     () => client.consume("t", { group: "g", autoCommit: "false" }),
     () => client.consume("t", { group: "g", *onRevoked() {} }),
     () => client.createTopic("t", 3),
-    () => client.resetGroup("g"),
-    () => client.call(AdminService.method.deleteTopic, { topic: "t", dryRun: true }),
     () => client.transactionalProducer("g").transaction(function* () {}),
-    () => client.transactionalProducer("g").transaction((tx) => tx.send("t", record, { key: "k" })),
     () => consumer.run({ eachMessage: handle }),
-    () => consumer.run(handle, { concurrency: 2 }),
     () => consumer.process(async function* () {}),
     () => consumer.process(class {}),
     () => consumer.process(handle, { attempts: 2 }),
     () => consumer.processBatches(handle, { maxWaitMs: -1 }),
-    () => consumer.runTransactions(handle, { deadLetter: "d" }),
-    () => consumer.batches({ maxRecords: 5 }),
     () => consumer.commit([]),
     () => consumer.commit({ topic: "t", partition: 0, offset: 1 }),
     () => consumer.pause("t"),
@@ -69,6 +64,56 @@ test("wrong use is an error at once", async (t) => {
   ]) {
     await assert.rejects(async () => call(), { name: /TypeError|RangeError/ }, String(call));
   }
+});
+
+test("an argument that a released call ignores causes one warning", async (t) => {
+  const [record, signal] = [{ value: "v" }, AbortSignal.abort()];
+  const consume = (client) => client.consume("t", { group: "g", signal });
+  const aborted = (promise) => assert.rejects(promise, { name: "AbortError" });
+  for (const call of [
+    (client) => aborted(client.send("t", { ...record, partition: 1 }, { signal })),
+    (client) => aborted(client.send("t", record, { key: "k", signal })),
+    (client) => aborted(client.append("t", [record], { offset: 0, signal })),
+    (client) => aborted(client.resetGroup("g", undefined, { signal })),
+    (client) => aborted(client.call(AdminService.method.listTopics, { name: "t" }, { signal })),
+    (client) => client.flush(1_000),
+    (client) => client.close("SIGTERM"),
+    (client) =>
+      client.transactionalProducer("g").transaction((tx) => [tx.send("t", record, { key: "k" }), tx.abort()]),
+    (client) => consume(client).run(() => {}, { onFailure: "stop", concurrency: 2 }),
+    (client) => consume(client).runTransactions(() => {}, { deadLetter: "d" }),
+    (client) => consume(client).batches({ maxRecords: 5 }),
+  ]) {
+    const { client, log } = await offline(t);
+    await call(client);
+    await call(client);
+    assert.equal(log.length, 1, String(call));
+  }
+});
+
+test("the file of a credential may be a URL, and may be inherited", async (t) => {
+  const { address } = await offline(t, { tlsCa: null, tokenFile: false });
+  const inherited = Object.create({ tlsCa: new URL("../package.json", import.meta.url) });
+  await assert.rejects(connect(address, inherited), /must contain PEM/);
+});
+
+test("a wrong key or certificate names its options", async (t) => {
+  const pem = "-----BEGIN wrong";
+  await assert.rejects(offline(t, { tlsCertPem: pem, tlsKeyPem: pem }), /tlsKeyPem .* tlsCertPem/);
+});
+
+test("TLS sends no IP address as the server's name, which newer versions of Node refuse", async (t) => {
+  const names = [];
+  const server = createServer({ SNICallback: (name, done) => done(void names.push(name)) });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const client = await connect(`127.0.0.1:${server.address().port}`, {
+    token: () => "t",
+    waitForBroker: false,
+  });
+  t.after(() => client.close().then(() => server.close()));
+  client.listTopics().catch(() => {});
+  await once(server, "tlsClientError"); // it has no certificate
+  assert.deepEqual(names, []);
 });
 
 test("a seek before the loop warns", async (t) => {

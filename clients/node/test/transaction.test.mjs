@@ -82,6 +82,12 @@ test("a producer keeps its name until it is closed", async () => {
   ]);
 });
 
+test("a transaction waits for an array of promises", async () => {
+  const { producer, replaced } = producerWith();
+  await producer.transaction((tx) => [new Promise(setImmediate).then(() => sendOne(tx))]);
+  assert.deepEqual(replaced, [0n]);
+});
+
 test("a closed producer refuses transactions", async () => {
   const { producer } = producerWith();
   await producer.close();
