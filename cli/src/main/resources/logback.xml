@@ -8,8 +8,8 @@
       <pattern>%level: %plainMessage%n</pattern>
     </encoder>
   </appender>
-  <!-- The commands report outages and failed records by themselves. -->
-  <logger name="io.taffrail.client.health" level="OFF"/>
+  <!-- Only Main turns it off, because applications with lib/* on their class path get this file too. -->
+  <logger name="io.taffrail.client.health" level="${io.taffrail.cli.healthLevel:-WARN}"/>
   <root level="WARN">
     <appender-ref ref="stderr"/>
   </root>

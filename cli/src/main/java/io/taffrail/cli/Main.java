@@ -41,6 +41,8 @@ public final class Main {
     public static void main(String[] args) {
         // gRPC logs errors there, with stack traces. Commands report errors themselves.
         LogManager.getLogManager().reset();
+        // They also report outages and failed records. logback.xml reads this property.
+        System.setProperty("io.taffrail.cli.healthLevel", "OFF");
         int exitCode = run(Streams.ofProcess(), args);
         System.err.flush();
         System.exit(exitCode);

@@ -20,8 +20,6 @@ final class JavaLog extends AppenderBase<ILoggingEvent> {
         Logger client = (Logger) LoggerFactory.getLogger("io.taffrail.client");
         client.setLevel(Level.INFO);
         client.addAppender(this);
-        // The command line's configuration is on the class path, and turns it off.
-        ((Logger) LoggerFactory.getLogger("io.taffrail.client.health")).setLevel(Level.INFO);
     }
 
     @Override

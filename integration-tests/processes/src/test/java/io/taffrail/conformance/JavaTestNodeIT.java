@@ -32,7 +32,6 @@ class JavaTestNodeIT {
 
     @Test
     void theNodeStoresARecord() {
-
         try (TaffrailClient client = TaffrailClient.connect(node.bootstrap())) {
             TaffrailClient.await(client.admin().createTopic(NewTopic.named("orders")));
             var sent = client.newProducer().send(ProducerRecord.of("orders", "lamp"));
