@@ -40,14 +40,15 @@ record AtomicAppend(
         return records.stream().mapToLong(BufferBudget::sizeOf).sum();
     }
 
-    List<Delivery> newDeliveries(ProducerTurn turn) {
+    List<Delivery> newDeliveries(ProducerTurn turn, OptionalLong deferredNanos) {
         return records.stream()
                 .map(
                         each ->
                                 new Delivery(
                                         each.timestampMs().orElseThrow(),
                                         (int) BufferBudget.sizeOf(each),
-                                        turn))
+                                        turn,
+                                        deferredNanos))
                 .toList();
     }
 }

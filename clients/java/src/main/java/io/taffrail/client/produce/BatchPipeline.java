@@ -9,7 +9,6 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.RecordBatchLayout;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
@@ -26,9 +25,6 @@ import java.util.OptionalLong;
 final class BatchPipeline {
     /** With so many unanswered batches, the open batch keeps growing after its linger time. */
     private static final int UNFILLED_IN_FLIGHT = 5;
-
-    /** Time after its linger time for which a batch that cannot be sent takes more records. */
-    private static final long GROWTH_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final PartitionRef partition;
     private final BatchQueue queue;
@@ -289,7 +285,7 @@ final class BatchPipeline {
      */
     void expire(long now, Optional<TaffrailException> lastFailure) {
         long timeoutNanos = context.settings().deliveryTimeout().toNanos();
-        long growthNanos = context.settings().linger().toNanos() + GROWTH_NANOS;
+        long growthNanos = context.settings().linger().toNanos() + BatchQueue.GROWTH_NANOS;
         long limit = now - timeoutNanos;
         for (ProducerBatch sent : unanswered) {
             if (sent.isOlderThan(limit) && !sent.isDone()) {

@@ -6,6 +6,7 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.Clock;
 import io.taffrail.model.batch.RecordBatchBuilder;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,6 +25,9 @@ import java.util.function.Supplier;
  * batches.
  */
 final class BatchQueue {
+    /** Time after its linger time for which a batch that cannot be sent takes more records. */
+    static final long GROWTH_NANOS = Duration.ofSeconds(1).toNanos();
+
     /** Effects of appending a record. */
     enum Appended {
         /** A new batch was started. It must be sent when its linger time is over. */
@@ -69,8 +73,11 @@ final class BatchQueue {
      * @throws IllegalArgumentException if no batch can hold the record
      */
     synchronized Appended append(ProducerRecord record, Delivery delivery, Clock clock) {
+        if (delivery.deferredNanos().isPresent()) {
+            dateNewRecords(clock.nanoTime());
+        }
         boolean filled = false;
-        if (open != null && open.payloadBytes() + delivery.bufferedBytes() > batchBytes) {
+        if (open != null && !fitsOpen(delivery)) {
             sealOpen();
             filled = true;
         }
@@ -84,6 +91,15 @@ final class BatchQueue {
             return Appended.BATCH_FULL;
         }
         return starts ? Appended.BATCH_STARTED : Appended.NOTHING_NEW;
+    }
+
+    /**
+     * Keeps deferred records of different ages apart, because a batch expires with its youngest.
+     */
+    private boolean fitsOpen(Delivery delivery) {
+        long created = open.createdNanos();
+        return open.payloadBytes() + delivery.bufferedBytes() <= batchBytes
+                && Math.abs(delivery.deferredNanos().orElse(created) - created) <= GROWTH_NANOS;
     }
 
     /**
@@ -101,6 +117,7 @@ final class BatchQueue {
             batch.append(records.get(n), deliveries.get(n));
         }
         batch.makeAtomic(expectedOffset);
+        dateNewRecords(clock.nanoTime());
         seal();
         open = batch;
         sealOpen();
@@ -121,7 +138,10 @@ final class BatchQueue {
             }
         }
         ProducerBatch fresh =
-                new ProducerBatch(partition, clock.nanoTime(), builders.apply(lastBytes));
+                new ProducerBatch(
+                        partition,
+                        delivery.deferredNanos().orElse(clock.nanoTime()),
+                        builders.apply(lastBytes));
         fresh.append(record, delivery);
         transaction.ifPresent(present -> fresh.joinTransaction(present.get()));
         open = fresh;
@@ -168,6 +188,19 @@ final class BatchQueue {
      *     old ones from expiring
      */
     synchronized List<ProducerBatch> takeExpired(long now, long timeoutNanos, long growthNanos) {
+        dateNewRecords(now);
+        if (open != null && now - open.createdNanos() > Math.min(growthNanos, timeoutNanos)) {
+            sealOpen();
+        }
+        List<ProducerBatch> taken = new ArrayList<>();
+        while (!full.isEmpty() && full.peek().isOlderThan(now - timeoutNanos)) {
+            taken.add(full.poll());
+        }
+        return taken;
+    }
+
+    /** Stops at the newest dated batch, so call it before a record with its own date is added. */
+    private void dateNewRecords(long now) {
         for (var newest = full.descendingIterator(); newest.hasNext(); ) {
             if (!newest.next().dateNewRecords(now)) {
                 break;
@@ -175,15 +208,7 @@ final class BatchQueue {
         }
         if (open != null) {
             open.dateNewRecords(now);
-            if (now - open.createdNanos() > Math.min(growthNanos, timeoutNanos)) {
-                sealOpen();
-            }
         }
-        List<ProducerBatch> taken = new ArrayList<>();
-        while (!full.isEmpty() && full.peek().isOlderThan(now - timeoutNanos)) {
-            taken.add(full.poll());
-        }
-        return taken;
     }
 
     /** Removes and returns all batches. */

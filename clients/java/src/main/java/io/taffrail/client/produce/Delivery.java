@@ -2,6 +2,7 @@
 package io.taffrail.client.produce;
 
 import io.taffrail.client.RecordMetadata;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
@@ -10,6 +11,7 @@ final class Delivery extends CompletableFuture<RecordMetadata> {
     private final long timestampMs;
     private final int bufferedBytes;
     private final ProducerTurn turn;
+    private final OptionalLong deferredNanos;
 
     /**
      * Creates a future for a record.
@@ -19,6 +21,11 @@ final class Delivery extends CompletableFuture<RecordMetadata> {
      * @param turn thread that completes this future, and therefore must not wait for it
      */
     Delivery(long timestampMs, int bufferedBytes, ProducerTurn turn) {
+        this(timestampMs, bufferedBytes, turn, OptionalLong.empty());
+    }
+
+    Delivery(long timestampMs, int bufferedBytes, ProducerTurn turn, OptionalLong deferredNanos) {
+        this.deferredNanos = deferredNanos;
         this.turn = turn;
         this.timestampMs = timestampMs;
         this.bufferedBytes = bufferedBytes;
@@ -40,6 +47,11 @@ final class Delivery extends CompletableFuture<RecordMetadata> {
         if (!isDone()) {
             turn.requireOtherThread("wait for another record");
         }
+    }
+
+    /** Returns when the record began to wait for its topic, or empty if it did not wait. */
+    OptionalLong deferredNanos() {
+        return deferredNanos;
     }
 
     long timestampMs() {

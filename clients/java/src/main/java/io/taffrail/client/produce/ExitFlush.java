@@ -13,6 +13,7 @@ public final class ExitFlush {
     private final Collection<StreamingProducer> producers;
     private final Duration timeout;
     private Thread hook; // null while none is registered
+    private volatile boolean ending;
 
     /**
      * @param producers thread-safe view of the open producers
@@ -28,7 +29,11 @@ public final class ExitFlush {
             try {
                 Runtime.getRuntime().addShutdownHook(hook);
             } catch (IllegalStateException e) { // the JVM is ending already
+                ending = true;
             }
+        }
+        if (ending) {
+            producers.forEach(StreamingProducer::noteExit);
         }
     }
 
@@ -43,6 +48,7 @@ public final class ExitFlush {
     }
 
     private void flush() {
+        ending = true;
         Waits.awaitDone(
                 FailedRecords.sum(producers.stream().map(StreamingProducer::flushed).toList()),
                 timeout);

@@ -10,12 +10,14 @@ import io.taffrail.model.LogError;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
  * Accounts of a producer's finished records. Frees their memory, counts them, and logs those that
- * failed. Thread-safe.
+ * failed. Thread-safe. It logs outside its monitor, because an appender may send records.
  */
 final class Outcomes {
     private record Kind(String topic, String reason) {}
@@ -27,6 +29,7 @@ final class Outcomes {
     private final boolean logs;
     private final Map<Kind, Drops> drops = new LinkedHashMap<>();
 
+    private final Queue<String> due = new ConcurrentLinkedQueue<>();
     private long sent;
     private long failedInBatches;
     private long failedOutside;
@@ -46,19 +49,25 @@ final class Outcomes {
         lastBatchFailed = false;
     }
 
-    synchronized void failed(String topic, int records, int bytes, TaffrailException why) {
-        budget.giveBack(bytes);
-        failedInBatches += records;
-        lastBatchFailed = true;
-        report(topic, records, why);
+    void failed(String topic, int records, int bytes, TaffrailException why) {
+        synchronized (this) {
+            budget.giveBack(bytes);
+            failedInBatches += records;
+            lastBatchFailed = true;
+            report(topic, records, why);
+        }
+        logDue();
     }
 
     /** Called for records that failed before they entered a batch. Returns their result. */
-    synchronized CompletableFuture<RecordMetadata> refused(
+    CompletableFuture<RecordMetadata> refused(
             String topic, int records, int bytes, TaffrailException why) {
-        budget.giveBack(bytes);
-        failedOutside += records;
-        report(topic, records, why);
+        synchronized (this) {
+            budget.giveBack(bytes);
+            failedOutside += records;
+            report(topic, records, why);
+        }
+        logDue();
         return CompletableFuture.failedFuture(why);
     }
 
@@ -74,30 +83,39 @@ final class Outcomes {
         Kind kind = new Kind(topic, why.reason().map(LogError::name).orElse(why.code()));
         LogLimit limit = drops.containsKey(kind) ? drops.get(kind).limit() : new LogLimit();
         drops.put(kind, new Drops(limit, why));
-        log(kind, closed ? records : limit.add(records, nanoTime.getAsLong()), why);
+        note(kind, closed ? records : limit.add(records, nanoTime.getAsLong()), why);
     }
 
     /** Logs the failures that were held back for long enough. Called periodically. */
-    synchronized void tick() {
-        long now = nanoTime.getAsLong();
-        drops.forEach((kind, each) -> log(kind, each.limit().add(0, now), each.last()));
-        drops.values().removeIf(each -> each.limit().isIdle(now));
+    void tick() {
+        synchronized (this) {
+            long now = nanoTime.getAsLong();
+            drops.forEach((kind, each) -> note(kind, each.limit().add(0, now), each.last()));
+            drops.values().removeIf(each -> each.limit().isIdle(now));
+        }
+        logDue();
     }
 
     /** Logs all failures that were held back, and later ones at once. */
-    synchronized void close() {
-        closed = true;
-        drops.forEach((kind, each) -> log(kind, each.limit().takeRest(), each.last()));
+    void close() {
+        synchronized (this) {
+            closed = true;
+            drops.forEach((kind, each) -> note(kind, each.limit().takeRest(), each.last()));
+        }
+        logDue();
     }
 
-    private void log(Kind kind, long records, TaffrailException last) {
+    private void note(Kind kind, long records, TaffrailException last) {
         if (logs && records > 0) {
-            HealthLog.LOG.warn(
-                    "dropped {} records of topic {} ({}): {}",
-                    records,
-                    kind.topic(),
-                    kind.reason(),
-                    last.getMessage());
+            due.add(
+                    "dropped %s records of topic %s (%s): %s"
+                            .formatted(records, kind.topic(), kind.reason(), last.getMessage()));
+        }
+    }
+
+    private void logDue() {
+        for (String line = due.poll(); line != null; line = due.poll()) {
+            HealthLog.LOG.warn("{}", line);
         }
     }
 

@@ -68,6 +68,9 @@ final class ProducerBatch {
     void append(ProducerRecord record, Delivery delivery) {
         builder.append(delivery.timestampMs(), record.key(), record.value(), record.headers());
         deliveries.add(delivery);
+        if (delivery.deferredNanos().isPresent()) {
+            dateNewRecords(delivery.deferredNanos().getAsLong());
+        }
         if (trace == null) {
             trace = TraceHeader.sampled(record.headers());
         }

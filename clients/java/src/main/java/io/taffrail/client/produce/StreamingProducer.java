@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -61,6 +62,7 @@ public final class StreamingProducer implements Producer {
     private final Optional<Supplier<ProducerIdentity>> transaction;
     private final Map<PartitionRef, PartitionWriter> writers = new ConcurrentHashMap<>();
     private final Map<String, StickyPartition> sticky = new ConcurrentHashMap<>();
+    private final AtomicBoolean warnsOfExit = new AtomicBoolean();
     private volatile TaffrailException fatal;
     private volatile boolean closed; // no more records are accepted
     private volatile boolean stopping; // no more records are sent
@@ -146,10 +148,12 @@ public final class StreamingProducer implements Producer {
             return outcomes.refused(record.topic(), 1, 0, e);
         }
         if (topic.isPresent()) {
-            return enqueue(record, topic.get(), (int) bytes);
+            return enqueue(record, topic.get(), (int) bytes, OptionalLong.empty());
         }
         ProducerRecord copy = RecordCopy.of(record, clock.wallMs());
-        return defer(record.topic(), 1, (int) bytes, found -> enqueue(copy, found, (int) bytes));
+        OptionalLong now = OptionalLong.of(clock.nanoTime());
+        return defer(
+                record.topic(), 1, (int) bytes, found -> enqueue(copy, found, (int) bytes, now));
     }
 
     @Override
@@ -163,13 +167,15 @@ public final class StreamingProducer implements Producer {
         } catch (TaffrailException e) {
             return outcomes.refused(partition.topic(), records.size(), 0, e);
         }
-        return topic.isPresent()
-                ? enqueueAll(append, topic.get())
-                : defer(
-                        partition.topic(),
-                        records.size(),
-                        (int) append.bytes(),
-                        found -> enqueueAll(append, found));
+        if (topic.isPresent()) {
+            return enqueueAll(append, topic.get(), OptionalLong.empty());
+        }
+        OptionalLong now = OptionalLong.of(clock.nanoTime());
+        return defer(
+                partition.topic(),
+                records.size(),
+                (int) append.bytes(),
+                found -> enqueueAll(append, found, now));
     }
 
     /** Reserves memory for a call. Returns its topic, or empty if it must wait in the backlog. */
@@ -179,6 +185,12 @@ public final class StreamingProducer implements Producer {
         }
         if (fatal != null) {
             throw fatal;
+        }
+        if (warnsOfExit.get() && warnsOfExit.getAndSet(false)) {
+            HealthLog.LOG.warn(
+                    "sending to {} while the JVM ends; records are dropped unless your shutdown hook"
+                            + " flushes or closes the producer",
+                    name);
         }
         Optional<TopicInfo> topic =
                 backlog.has(name) ? Optional.empty() : topics.find(name, transaction.isEmpty());
@@ -201,7 +213,8 @@ public final class StreamingProducer implements Producer {
         return result;
     }
 
-    private CompletableFuture<RecordMetadata> enqueueAll(AtomicAppend append, TopicInfo topic) {
+    private CompletableFuture<RecordMetadata> enqueueAll(
+            AtomicAppend append, TopicInfo topic, OptionalLong deferredNanos) {
         int count = append.records().size();
         int bytes = (int) append.bytes();
         int partition = append.partition().partition();
@@ -209,7 +222,7 @@ public final class StreamingProducer implements Producer {
             return outcomes.refused(topic.topic(), count, bytes, noSuchPartition(partition, topic));
         }
         PartitionWriter writer = writer(append.partition());
-        List<Delivery> deliveries = append.newDeliveries(turn);
+        List<Delivery> deliveries = append.newDeliveries(turn, deferredNanos);
         try {
             writer.queue()
                     .appendAtomically(append.records(), deliveries, append.expectedOffset(), clock);
@@ -222,14 +235,15 @@ public final class StreamingProducer implements Producer {
     }
 
     private CompletableFuture<RecordMetadata> enqueue(
-            ProducerRecord record, TopicInfo topic, int bytes) {
+            ProducerRecord record, TopicInfo topic, int bytes, OptionalLong deferredNanos) {
         int partition = partitionOf(record, topic.partitionCount());
         if (record.partition().isPresent() && partition >= topic.partitionCount()) {
             return outcomes.refused(topic.topic(), 1, bytes, noSuchPartition(partition, topic));
         }
         PartitionWriter writer = writer(PartitionRef.of(record.topic(), partition));
         Delivery delivery =
-                new Delivery(record.timestampMs().orElseGet(clock::wallMs), bytes, turn);
+                new Delivery(
+                        record.timestampMs().orElseGet(clock::wallMs), bytes, turn, deferredNanos);
         BatchQueue.Appended appended;
         try {
             appended = writer.queue().append(record, delivery, clock);
@@ -353,8 +367,14 @@ public final class StreamingProducer implements Producer {
         }
     }
 
+    /** Called when no shutdown hook will flush further records. */
+    void noteExit() {
+        warnsOfExit.set(true);
+    }
+
     /** Logs the records that the end of the JVM takes with it. */
     void reportExit() {
+        noteExit();
         outcomes.close();
         long left = stats().buffered();
         if (left > 0) {
@@ -501,7 +521,7 @@ public final class StreamingProducer implements Producer {
 
     private static TaffrailException closedWhileSending() {
         return new TaffrailException(
-                "the producer was closed before the record was acknowledged; the record may be stored",
+                "the producer was closed before the record was acknowledged; if it was sent, it may be stored",
                 null,
                 "CANCELLED",
                 Map.of(),
