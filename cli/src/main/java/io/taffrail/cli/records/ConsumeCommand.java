@@ -161,7 +161,11 @@ public final class ConsumeCommand implements Callable<Integer> {
                                             .withMaxPollRecords(MOST_RECORDS_AT_ONCE));
                     Interruption interruption = Interruption.listen(streams, consumer::wakeup)) {
                 Map<PartitionRef, Long> ends = ends(client, partitions);
-                tellOfSkipped(RecordConsumption.assign(consumer, partitions, start(), ends));
+                if (followsAllEnds()) {
+                    consumer.assignAll(topic, start()); // one wait for all partitions
+                } else {
+                    tellOfSkipped(RecordConsumption.assign(consumer, partitions, start(), ends));
+                }
                 WaitNotice notice =
                         startNotice(ends, consumer::highWatermark, consumer::lastFailure);
                 try (notice) {
@@ -239,6 +243,10 @@ public final class ConsumeCommand implements Callable<Integer> {
         if (maxRecords < 0 || (tail != null && tail < 0)) {
             throw wrong("--max-records and --tail must not be negative");
         }
+    }
+
+    private boolean followsAllEnds() {
+        return partition == null && !untilEnd && (tail != null || from instanceof StartFrom.Latest);
     }
 
     private StartFrom start() {

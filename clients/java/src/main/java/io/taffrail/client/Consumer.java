@@ -26,12 +26,17 @@ public interface Consumer extends AutoCloseable {
     /**
      * Starts to read a partition, in addition to those already assigned. If it is assigned already,
      * reading starts again at {@code start}.
+     *
+     * <p>For {@link StartFrom#latest} and {@link StartFrom#lastRecords}, it waits until a broker
+     * has named the offset, so that no record is missed that is sent after the call. So do {@link
+     * #assignAll} and {@link #seek}. After 10 s or a shorter {@link ClientSettings#connectTimeout},
+     * they log a warning, and the lookup continues in the background.
      */
     void assign(PartitionRef partition, StartFrom start);
 
     /**
      * Starts to read a partition up to an end, as {@link #assign(PartitionRef, StartFrom)} does
-     * without one.
+     * without one. Never waits.
      *
      * @param endOffset offset of the first record that is not read; see {@link #isFinished}
      */

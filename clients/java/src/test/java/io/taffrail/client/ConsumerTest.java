@@ -553,4 +553,19 @@ class ConsumerTest {
 
         assertThat(polled).succeedsWithin(LONG).isEqualTo(List.of());
     }
+
+    @Test
+    void aStartAtTheEndMissesNoRecordAfterTheCall() {
+        cluster.createTopic("t", 2);
+        store(P0, 0, 10, 10);
+        Consumer consumer = client.newConsumer();
+
+        consumer.assign(P0, StartFrom.latest());
+        assertThat(consumer.position(P0).offset()).hasValue(10);
+        consumer.seek(P0, StartFrom.lastRecords(3));
+        assertThat(consumer.position(P0).offset()).hasValue(7);
+        consumer.assignAll("t", StartFrom.latest());
+        store(P1, 0, 5, 5);
+        assertThat(read(consumer, 5)).isEqualTo(values(0, 5));
+    }
 }

@@ -25,6 +25,9 @@ import java.util.Map;
 final class ChunkDecoder {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
+    /** Size after which a call begins no further batch, so that its caller can limit memory. */
+    private static final int BYTES_PER_CALL = 1 << 20;
+
     private final PartitionRef partition;
     private final FetchedChunk chunk;
     private final long endOffset;
@@ -34,6 +37,7 @@ final class ChunkDecoder {
     private RecordBatch batch; // null if no batch is started
     private long nextOffset;
     private boolean drained;
+    private long decompressedBytes; // in the present call
 
     /**
      * Creates a decoder.
@@ -70,8 +74,9 @@ final class ChunkDecoder {
      * @throws TaffrailException CORRUPT_LOG or UNSUPPORTED_FORMAT
      */
     void decode(List<ConsumerRecord> records, int max) {
+        decompressedBytes = 0;
         try {
-            while (!drained && records.size() < max) {
+            while (!drained && records.size() < max && !hasEnoughBytes()) {
                 if (batch == null && !beginBatch()) {
                     drained = true;
                 } else if (!cursor.next()) {
@@ -93,6 +98,12 @@ final class ChunkDecoder {
         }
     }
 
+    private boolean hasEnoughBytes() {
+        return batch == null
+                && decompressedBytes >= BYTES_PER_CALL
+                && nextBatch < chunk.batches().size();
+    }
+
     private boolean beginBatch() throws CorruptRecordsException {
         while (nextBatch < chunk.batches().size()) {
             RecordBatch candidate = chunk.batches().get(nextBatch++);
@@ -103,10 +114,12 @@ final class ChunkDecoder {
             Compression compression =
                     Compression.byId(candidate.getCompressionValue())
                             .orElseThrow(() -> unsupported(candidate));
-            cursor.reset(
+            ByteBuffer plain =
                     compression.decompress(
                             candidate.getRecords().asReadOnlyByteBuffer(),
-                            RecordBatchLayout.MAX_ENTRY_BYTES));
+                            RecordBatchLayout.MAX_ENTRY_BYTES);
+            decompressedBytes += plain.remaining();
+            cursor.reset(plain);
             batch = candidate;
             return true;
         }

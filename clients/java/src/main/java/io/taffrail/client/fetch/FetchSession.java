@@ -13,6 +13,7 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.OutageLog;
 import io.taffrail.client.connection.Route;
 import io.taffrail.client.connection.Traffic;
@@ -53,6 +54,8 @@ final class FetchSession implements FetchStream.Listener {
     /** Time that a former leader gets to send its last responses. */
     private static final Duration GRACE_FOR_FORMER_LEADER = Duration.ofMillis(100);
 
+    private static final long START_PATIENCE_NANOS = Duration.ofSeconds(10).toNanos();
+
     private static final long LEAST_WINDOW_BYTES = 64 << 10;
 
     /** Larger than any topic allows. Credit limits how much arrives. */
@@ -77,6 +80,7 @@ final class FetchSession implements FetchStream.Listener {
     private final OutageLog outage =
             new OutageLog("some partitions of a consumer", System::nanoTime);
     private PartitionReader overdue; // whose expired token poll must report; null if none
+    private PartitionReader unstarted; // whose start was awaited in vain; null if none
     private boolean woken;
     private boolean closed;
 
@@ -93,6 +97,7 @@ final class FetchSession implements FetchStream.Listener {
         if (closed) {
             return;
         }
+        notifyAll(); // for awaitStart
         for (PartitionReader reader : List.copyOf(readers.values())) {
             if (!hasNewerLeader(reader)) {
                 continue;
@@ -160,6 +165,46 @@ final class FetchSession implements FetchStream.Listener {
         }
         assigned.forEach(this::open);
         notifyAll();
+        awaitStarts(assigned);
+    }
+
+    /**
+     * Waits until starts at the end of the log have their offsets, so that they miss no later
+     * record.
+     */
+    private void awaitStarts(Collection<PartitionReader> started) {
+        // A loop over partitions waits only once in an outage.
+        boolean isStuck = unstarted != null && lacksStart(unstarted);
+        long patienceNanos =
+                Math.min(START_PATIENCE_NANOS, connection.settings().connectTimeout().toNanos());
+        long deadlineNanos = System.nanoTime() + (isStuck ? 0 : patienceNanos);
+        started.forEach(reader -> awaitStart(reader, deadlineNanos));
+        List<PartitionReader> late = started.stream().filter(this::lacksStart).toList();
+        if (!late.isEmpty()) {
+            unstarted = isStuck ? unstarted : late.get(0);
+            HealthLog.LOG.warn(
+                    "no broker has named the end of {} yet, so this consumer may miss the records"
+                            + " that are stored until one does",
+                    late.stream().map(PartitionReader::partition).toList());
+        }
+    }
+
+    /** Does not wait for a missing topic, which the caller may be about to create. */
+    private void awaitStart(PartitionReader reader, long deadlineNanos) {
+        try {
+            while (lacksStart(reader)
+                    && !woken
+                    && !connection.metadata().isMissing(reader.partition().topic())
+                    && deadlineNanos - System.nanoTime() > 0) {
+                TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private boolean lacksStart(PartitionReader reader) {
+        return !closed && reader.awaitsEndOfLog() && readers.get(reader.partition()) == reader;
     }
 
     synchronized void unassign(PartitionRef partition) {
@@ -180,6 +225,7 @@ final class FetchSession implements FetchStream.Listener {
         reader.seek(start);
         open(reader);
         notifyAll();
+        awaitStarts(List.of(reader));
     }
 
     synchronized void setPaused(Collection<PartitionRef> partitions, boolean paused) {
@@ -318,6 +364,7 @@ final class FetchSession implements FetchStream.Listener {
         }
         if (response.hasOpened()) {
             connection.metadata().learn(reader.partition(), response.getOpened());
+            notifyAll(); // for awaitStart
         }
         reader.onResponse(response);
         if (response.hasOpened() && response.getOpened().getForwarded()) {

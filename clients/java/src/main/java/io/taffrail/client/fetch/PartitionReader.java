@@ -160,6 +160,16 @@ final class PartitionReader {
         return turn;
     }
 
+    /**
+     * Returns whether the start still depends on where the log ends when a broker opens the slot.
+     */
+    boolean awaitsEndOfLog() {
+        return position.offset().isEmpty()
+                && failure == null
+                && endOffset == Long.MAX_VALUE
+                && (start instanceof StartFrom.Latest || start instanceof StartFrom.LastRecords);
+    }
+
     /** Returns whether a slot must be opened. */
     boolean needsSlot() {
         return slot == null
