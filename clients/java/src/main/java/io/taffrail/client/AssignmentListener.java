@@ -14,7 +14,8 @@ public interface AssignmentListener {
 
     /**
      * Called when the consumer starts to read partitions. To start at another position than the
-     * committed one, call {@link GroupConsumer#seek} here.
+     * committed one, call {@link GroupConsumer#seek} here. If it throws, the next poll calls it
+     * again before it returns records.
      */
     default void onAssigned(Set<PartitionRef> partitions) {}
 
@@ -24,7 +25,9 @@ public interface AssignmentListener {
      * records are committed, and at the latest after {@link GroupConsumerSettings#releaseTimeout}.
      * So with manual commits, finish these records soon and commit them, here or later. Here, name
      * them with {@link GroupConsumer#commit(ConsumerRecord)}: the consumer may be closing after an
-     * exception, and {@link GroupConsumer#commit()} would include records that were not processed.
+     * exception, and {@link GroupConsumer#commit()} may include records that were not processed. It
+     * leaves out the last poll only if it had {@code maxRecords}, or if a for-each loop over that
+     * list has ended early.
      */
     default void onRevoked(Set<PartitionRef> partitions) {}
 

@@ -57,7 +57,6 @@ public record ClientSettings(
                     "clusterId is '" + clusterId.get() + "', but must be a UUID");
         }
         clusterId = clusterId.map(id -> id.toLowerCase(Locale.ROOT));
-        Objects.requireNonNull(clientId, "clientId");
         Objects.requireNonNull(credentials, "credentials");
         Positive.checkNotNegative("exitTimeout", exitTimeout);
         Positive.check("connectTimeout", connectTimeout);

@@ -79,8 +79,8 @@ public interface GroupConsumer extends AutoCloseable {
     }
 
     /**
-     * Returns the partitions that this member reads, as of the last {@link #poll}. Returns none
-     * after a session timeout without a broker.
+     * Returns the partitions that this member reads, as of the last {@link #poll}. During an outage
+     * they may have other owners already; see {@link #stats}.
      */
     Set<PartitionRef> assignment();
 
@@ -101,7 +101,8 @@ public interface GroupConsumer extends AutoCloseable {
      *
      * @param processed record that {@link #poll} returned. It commits nothing if its partition was
      *     lost or reset since. A record without a {@link ConsumerRecord#grant} lacks this
-     *     protection.
+     *     protection. A record that this consumer has not returned commits nothing, with a warning.
+     * @throws IllegalArgumentException if this consumer does not read the record's topic
      */
     void commit(ConsumerRecord processed);
 
@@ -118,7 +119,9 @@ public interface GroupConsumer extends AutoCloseable {
      * <p>If the position is before the committed one, the records in between are returned again,
      * but the committed position stays. To move it back, reset the group.
      *
-     * @throws TaffrailException if the offset of {@code start} cannot be found
+     * @throws TaffrailException if the offset of {@code start} cannot be found, or with
+     *     OFFSET_OUT_OF_RANGE if it is beyond the end of the log. If no broker names that end
+     *     within 10 s, the seek takes effect with a warning.
      * @throws IllegalStateException if the partition is not assigned to this member, or if the
      *     consumer has a {@link TransactionalProducer}, whose {@code abort} returns records again
      */

@@ -6,7 +6,7 @@ import java.time.Duration;
 /** Range checks for settings. They throw {@link IllegalArgumentException}. */
 final class Positive {
     /** Longest time accepted. It fits into a {@code long} of nanoseconds. */
-    private static final Duration LONGEST = Duration.ofDays(36_500);
+    static final Duration LONGEST = Duration.ofDays(36_500);
 
     private Positive() {}
 

@@ -36,7 +36,10 @@ public final class Processor {
         void handle(ConsumerRecord record) throws Exception;
     }
 
-    /** Code of the application that processes a list of records, which is never empty. */
+    /**
+     * Code of the application that processes a list of records, which is never empty. It may change
+     * the list.
+     */
     @FunctionalInterface
     public interface BatchHandler {
         void handle(List<ConsumerRecord> records) throws Exception;

@@ -2,6 +2,8 @@
 package io.taffrail.client;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -20,11 +22,14 @@ public final class RetryLaterException extends RuntimeException {
         this.delay = null;
     }
 
-    /** Asks for another call after this time. */
+    /** Asks for another call after this time, or after the back-off if it is negative. */
     public RetryLaterException(Duration delay) {
         super("try again in " + delay);
-        Positive.checkNotNegative("delay", delay);
-        this.delay = delay;
+        // An exception from here would count as a failed attempt.
+        this.delay =
+                delay == null || delay.isNegative()
+                        ? null
+                        : Collections.min(List.of(delay, Positive.LONGEST));
     }
 
     public Optional<Duration> delay() {

@@ -35,6 +35,9 @@ import java.util.function.Supplier;
  * consumers.
  */
 public final class TaffrailClient implements AutoCloseable {
+    /** Time beyond the limit of closing in which members can still commit and leave. */
+    private static final Duration LEAVE_GRACE = Duration.ofSeconds(1);
+
     private final Connection connection;
     private final Admin admin;
     private final Set<StreamingProducer> producers = ConcurrentHashMap.newKeySet();
@@ -270,40 +273,45 @@ public final class TaffrailClient implements AutoCloseable {
      */
     @Override
     public void close() {
-        close(Waits.countdown(connection.settings().requestTimeout()), StreamingProducer::close);
+        close(
+                Waits.countdown(connection.settings().requestTimeout()),
+                () -> closeRest(StreamingProducer::close, () -> {}));
     }
 
     /**
      * Closes the client as {@link #close()} does, with one time limit for handlers and records.
-     * During an outage, leaving a group or ending a transaction can take longer.
+     * Leaving groups and ending transactions get one more second.
      */
     public void close(Duration timeout) {
         Supplier<Duration> left = Waits.countdown(timeout);
-        close(left, producer -> producer.close(left.get()));
+        close(
+                left,
+                () ->
+                        closeRest(
+                                producer -> producer.close(left.get()),
+                                () -> connection.cancelCallsAfter(left.get().plus(LEAVE_GRACE))));
     }
 
-    private void close(
-            Supplier<Duration> forHandlers,
-            java.util.function.Consumer<StreamingProducer> closeProducer) {
+    private void close(Supplier<Duration> forHandlers, Runnable closeRest) {
         producers.forEach(StreamingProducer::requireMayWaitForClose);
         processors.forEach(Processing::stop);
         Optional<Processing> calling = processors.stream().filter(Processing::isCurrent).findAny();
         if (calling.isPresent()) {
-            calling.get().afterEnd(() -> close(forHandlers, closeProducer));
+            calling.get().afterEnd(() -> close(forHandlers, closeRest));
             return;
         }
-        try {
-            processors.forEach(each -> each.close(forHandlers.get()));
-        } finally {
-            closeRest(closeProducer);
-        }
+        processors.forEach(each -> each.awaitEnd(forHandlers.get()));
+        closeRest.run();
     }
 
-    private void closeRest(java.util.function.Consumer<StreamingProducer> closeProducer) {
+    private void closeRest(
+            java.util.function.Consumer<StreamingProducer> closeProducer, Runnable limitCalls) {
         closed = true;
         List<Runnable> steps = new ArrayList<>();
         producers.forEach(each -> steps.add(() -> closeProducer.accept(each)));
         steps.add(exitFlush::unregister);
+        steps.add(limitCalls);
+        processors.forEach(each -> steps.add(each::close));
         transactional.forEach(each -> steps.add(each::close));
         groupConsumers.forEach(each -> steps.add(each::close));
         consumers.forEach(each -> steps.add(each::close));

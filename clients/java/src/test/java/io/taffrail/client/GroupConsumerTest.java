@@ -16,10 +16,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(120)
 class GroupConsumerTest {
@@ -472,5 +475,139 @@ class GroupConsumerTest {
                 .hasMessage("groupId is empty");
         assertThatThrownBy(() -> client.newGroupConsumer("g", List.of()))
                 .hasMessageContaining("topics");
+    }
+
+    @Test
+    void aSeekBeyondTheEndFailsAndCommitsNothing() {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 10);
+        GroupConsumer consumer = consumer(manual());
+        read(consumer, 10);
+
+        assertThatThrownBy(() -> consumer.seek(P0, StartFrom.offset(11)))
+                .hasMessageContaining("it ends at 10");
+
+        consumer.commit();
+        assertThat(groups.committed("t", 0)).isEqualTo(10);
+    }
+
+    @Test
+    void aSeekInAnOutageTakesEffectWithAWarning() {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 10);
+        GroupConsumer consumer = consumer(manual());
+        read(consumer, 10);
+        cluster.brokers().forEach(FakeBroker::stop);
+        Conditions.await(
+                "the outage", () -> consumer.lastFailure().toString().contains("cannot join"));
+        store(P0, 10, 20);
+
+        assertThat(LoggedHealth.during(() -> consumer.seek(P0, StartFrom.offset(15))))
+                .anyMatch(line -> line.contains("seeking to offset 15"));
+
+        cluster.brokers().forEach(FakeBroker::startAgain);
+        assertThat(read(consumer, 5)).isEqualTo(values(15, 20));
+    }
+
+    @Test
+    void aCommitOfARecordThatWasNeverReturnedIsReported() {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 10);
+        GroupConsumer consumer = consumer(manual());
+        read(consumer, 10);
+
+        assertThatThrownBy(() -> consumer.commit(recordAt(PartitionRef.of("other", 0), 0)))
+                .isInstanceOf(IllegalArgumentException.class);
+        consumer.commit(recordAt(P0, 4));
+        assertThat(LoggedHealth.during(() -> consumer.commit(recordAt(P0, 10))))
+                .anyMatch(line -> line.contains("t-0@10 has no effect"));
+        assertThat(groups.committed("t", 0)).isEqualTo(5);
+    }
+
+    private static ConsumerRecord recordAt(PartitionRef partition, long offset) {
+        return new ConsumerRecord(partition, offset, 0, 0, 0, null, null, List.of());
+    }
+
+    @Test
+    void theAssignmentCanBeResumedAfterASessionTimeout() {
+        cluster.createTopic("t", 1);
+        groups.sessionTimeoutMs = 100;
+        GroupConsumer consumer = consumer(manual().withListener(listener));
+        pollUntil("an assignment", () -> !events.isEmpty(), consumer);
+        consumer.pause(Set.of(P0));
+        Conditions.await("the timeout", () -> consumer.stats().partitions().isEmpty());
+
+        consumer.resume(consumer.assignment());
+
+        assertThat(consumer.paused()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 10, 10", "false, -1, 11", "true, -1, 10"})
+    void aCommitDuringCloseLeavesOutAPollWhoseWorkMayHaveFailed(
+            boolean collects, long failing, long committed) {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 10);
+        AtomicReference<GroupConsumer> member = new AtomicReference<>();
+        AssignmentListener committing =
+                new AssignmentListener() {
+                    @Override
+                    public void onRevoked(Set<PartitionRef> partitions) {
+                        member.get().commit();
+                    }
+                };
+
+        try (GroupConsumer consumer = consumer(manual().withListener(committing))) {
+            member.set(consumer);
+            read(consumer, 10);
+            store(P0, 10, 11);
+            for (ConsumerRecord record : collects ? consumer.poll(1, LONG) : consumer.poll(LONG)) {
+                if (record.offset() == failing) {
+                    break;
+                }
+            }
+        }
+
+        assertThat(groups.committed("t", 0)).isEqualTo(committed);
+    }
+
+    @Test
+    void noRecordComesBeforeOnAssignedHasReturned() {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 10);
+        AssignmentListener failingOnce =
+                new AssignmentListener() {
+                    @Override
+                    public void onAssigned(Set<PartitionRef> partitions) {
+                        listener.onAssigned(partitions);
+                        if (events.size() == 1) {
+                            throw new RetryLaterException();
+                        }
+                    }
+                };
+        GroupConsumer consumer = consumer(manual().withListener(failingOnce));
+
+        assertThatThrownBy(() -> consumer.poll(LONG)).isInstanceOf(RetryLaterException.class);
+
+        assertThat(read(consumer, 10)).isEqualTo(values(0, 10));
+        assertThat(events).containsExactly("assigned [t-0]", "assigned [t-0]");
+    }
+
+    @Test
+    void recordsBelowTheCommittedPositionAreLagAfterASeek() {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 10);
+        GroupConsumer consumer = consumer(manual());
+        read(consumer, 10);
+        consumer.commit();
+
+        consumer.seek(P0, StartFrom.offset(2));
+        read(consumer, 8);
+
+        assertThat(consumer.stats().lag()).isEqualTo(8);
+        consumer.commit(recordAt(P0, 4));
+        assertThat(consumer.stats().lag()).isEqualTo(5);
+        consumer.commit();
+        assertThat(consumer.stats().lag()).isZero();
     }
 }

@@ -188,7 +188,7 @@ class ProcessorTest {
 
         client.close(Duration.ZERO);
 
-        assertThat(groups.members()).isEmpty();
+        Conditions.await("the member to leave", () -> groups.members().isEmpty());
         released.countDown();
         running.get();
         assertThat(groups.committed("t", 1)).isZero();
@@ -247,5 +247,80 @@ class ProcessorTest {
     @Test
     void aMissingHandlerIsNoFailedAttempt() {
         assertThatThrownBy(() -> processor(QUICKLY).run(null)).hasMessage("handler");
+    }
+
+    @Test
+    void anInterruptThatTheHandlerWrapsSkipsNoRecord() {
+        store(0, 3);
+        Processor.Handler interrupted =
+                record -> {
+                    Thread.currentThread().interrupt();
+                    throw new IOException("interrupted");
+                };
+
+        assertThatThrownBy(() -> processor(QUICKLY.withAttempts(1)).run(interrupted))
+                .isInstanceOf(InterruptedException.class);
+        assertThat(groups.committed("t", 0)).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void anInterruptAmongTheCausesSkipsNoRecord(int concurrency) {
+        store(0, 3);
+        Thread caller = Thread.currentThread();
+        Processor.Handler wrapping =
+                record -> {
+                    caller.interrupt();
+                    try {
+                        released.await();
+                    } catch (InterruptedException e) {
+                        throw new IOException(e);
+                    }
+                };
+        Processor processor = processor(QUICKLY.withAttempts(1).withOnFailure(OnFailure.SKIP));
+
+        assertThatThrownBy(() -> processor.process(concurrency, wrapping))
+                .isInstanceOf(InterruptedException.class);
+        assertThat(groups.committed("t", 0)).isZero();
+    }
+
+    @Test
+    void aListComesAgainUnchangedAlsoAfterANegativeDelay() throws InterruptedException {
+        store(0, 3);
+        Processor processor = processor(QUICKLY.withAttempts(1).withOnFailure(OnFailure.STOP));
+
+        processor.processBatches(
+                3,
+                Duration.ofMinutes(1),
+                records -> {
+                    events.add(records.size() + " from " + records.get(0).value()[0]);
+                    records.remove(0).value()[0] = 7;
+                    if (events.size() == 1) {
+                        throw new RetryLaterException(Duration.ofSeconds(-1));
+                    }
+                    processor.stop();
+                });
+
+        assertThat(events).startsWith("3 from 0", "3 from 0");
+        assertThat(groups.committed("t", 0)).isEqualTo(3);
+    }
+
+    @Test
+    void closeCommitsTheRecordsBeforeAHandlerThatItLeavesBehind() {
+        store(1, 6);
+        var unused =
+                start(
+                        processor(QUICKLY),
+                        1,
+                        record -> {
+                            if (record.offset() == 5) {
+                                holdPartition1(record);
+                            }
+                        });
+        Conditions.await("the handler", () -> !events.isEmpty());
+
+        client.close(Duration.ZERO);
+
+        awaitCommitted(1, 5);
     }
 }

@@ -9,12 +9,14 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests records that wait for a broker before their topic is known. */
+/** Tests a client that starts or closes during an outage. */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class ProducerOutageTest {
     private static final PartitionRef P0 = PartitionRef.of("t", 0);
@@ -131,5 +133,41 @@ class ProducerOutageTest {
                                                 OptionalLong.empty())))
                 .hasMessageContaining("found one for t-1");
         assertThat(cluster.partition("t", 0).endOffset()).isZero();
+    }
+
+    @Test
+    void aStartAtTheEndWarnsWithoutABroker() {
+        cluster.broker(0).stop();
+
+        assertThat(LoggedHealth.during(() -> client.newConsumer().assign(P0, StartFrom.latest())))
+                .anyMatch(line -> line.contains("may miss the records"));
+    }
+
+    @Test
+    void closeEndsTheWaitsOfAMemberAtItsLimit() {
+        Duration day = Duration.ofDays(1);
+        TaffrailClient patient =
+                TaffrailClient.connect(
+                        ClientSettings.of(cluster.bootstrap())
+                                .withConnectTimeout(day)
+                                .withRequestTimeout(day));
+        TaffrailClient.await(patient.newProducer().send(RECORD));
+        AtomicReference<GroupConsumer> member = new AtomicReference<>();
+        AssignmentListener committing =
+                new AssignmentListener() {
+                    @Override
+                    public void onRevoked(Set<PartitionRef> partitions) {
+                        member.get().commit();
+                    }
+                };
+        member.set(
+                patient.newGroupConsumer(
+                        "g",
+                        List.of("t"),
+                        GroupConsumerSettings.defaults().withListener(committing)));
+        assertThat(member.get().poll(day)).hasSize(1);
+        cluster.broker(0).hang();
+
+        assertThatThrownBy(() -> patient.close(Duration.ZERO)).hasMessage("the client is closed");
     }
 }

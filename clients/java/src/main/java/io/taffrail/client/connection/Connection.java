@@ -122,6 +122,11 @@ public final class Connection implements AutoCloseable {
         var unused = timer.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 
+    /** Fails all {@linkplain #track tracked} futures after a delay, and later ones at once. */
+    public void cancelCallsAfter(Duration delay) {
+        later(delay, () -> answer(pending::close));
+    }
+
     @Override
     public void close() {
         timer.shutdownNow();

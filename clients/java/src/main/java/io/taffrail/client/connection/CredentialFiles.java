@@ -82,7 +82,6 @@ final class CredentialFiles implements ClientInterceptor {
     }
 
     private static SslContext context(Credentials files) throws IOException {
-        Optional<Pem> authorities = pem(files.tlsCa(), files.tlsCaPem(), "tlsCaPem");
         Optional<Pem> certificate = pem(files.tlsCert(), files.tlsCertPem(), "tlsCertPem");
         Optional<Pem> key = pem(files.tlsKey(), files.tlsKeyPem(), "tlsKeyPem");
         Optional<TlsIdentity> own =
@@ -93,6 +92,7 @@ final class CredentialFiles implements ClientInterceptor {
             own.get().requireClientUsage();
             own.get().keyWarning().ifPresent(LOG::warn);
         }
+        Optional<Pem> authorities = pem(files.tlsCa(), files.tlsCaPem(), "tlsCaPem");
         return TlsContexts.client(
                 own,
                 authorities.isPresent()

@@ -91,6 +91,9 @@ final class GroupMembership {
     private final List<GrantedPosition> lost = new ArrayList<>();
     private final Map<TopicPartition, GrantedPosition> stored = new HashMap<>();
 
+    /** Processed positions that a seek has left below the stored ones. */
+    private final Map<TopicPartition, GrantedPosition> replayed = new HashMap<>();
+
     /** Grants that only {@link #release} may release. */
     private final Map<TopicPartition, Long> held = new HashMap<>();
 
@@ -106,6 +109,7 @@ final class GroupMembership {
     private boolean leaving;
     private boolean changed;
     private boolean timeoutReported;
+    private Optional<String> missingReported = Optional.empty();
     private long lostCount;
     private int failuresInRow;
     private int refusalsInRow; // because another process has the member id
@@ -221,6 +225,7 @@ final class GroupMembership {
                             GroupPositionTranslator.toModel("revoked", changes.getRevokedList()),
                             assigned));
             assigned.forEach(each -> stored.put(each.partition(), each));
+            assigned.forEach(each -> replayed.remove(each.partition()));
         } catch (RefusedException e) {
             throw new IllegalStateException("broker " + address + " sent invalid changes", e);
         }
@@ -230,10 +235,12 @@ final class GroupMembership {
         lost.addAll(partitions);
         lostCount += partitions.size();
         partitions.forEach(each -> stored.remove(each.partition()));
+        partitions.forEach(each -> replayed.remove(each.partition()));
         if (!partitions.isEmpty()) {
             HealthLog.LOG.warn(
-                    "group {}: lost partitions {}, so their uncommitted records will be repeated;"
-                            + " this member was unreachable or exceeded releaseTimeout, or the group was reset",
+                    "group {}: lost partitions {}, so their uncommitted records may be repeated;"
+                            + " this member was unreachable or exceeded releaseTimeout, the group was reset,"
+                            + " or the topic was deleted",
                     terms.getGroupId(),
                     names(partitions));
         }
@@ -309,11 +316,20 @@ final class GroupMembership {
                     sessionTimeoutMs,
                     names(state.owned()));
         }
+        reportMissingTopic();
         long patienceMs = joined ? sessionTimeoutMs / 2 : OPENING_PATIENCE_MS;
         if (call != null && nowMs() - heardMs > patienceMs) {
             connection.channels().failed(address);
             call.cancel("the broker stopped responding");
             onEnd(streams, Failure.local("the broker stopped responding", address));
+        }
+    }
+
+    private void reportMissingTopic() {
+        Optional<String> missing = missingTopic().map(Throwable::getMessage);
+        if (!missing.equals(missingReported)) {
+            missingReported = missing;
+            missing.ifPresent(HealthLog.LOG::warn);
         }
     }
 
@@ -367,6 +383,7 @@ final class GroupMembership {
 
     synchronized List<Progress> progress() {
         Map<TopicPartition, GrantedPosition> processed = new HashMap<>(stored);
+        processed.putAll(replayed);
         state.uncommitted().forEach(each -> processed.put(each.partition(), each));
         List<Progress> all = new ArrayList<>();
         for (GrantedPosition next : Iterables.concat(state.owned(), state.revoked())) {
@@ -443,20 +460,45 @@ final class GroupMembership {
 
     synchronized void processed(GrantedPosition to) {
         state.processed(to);
+        advanceReplay(to);
         releaseFinished();
     }
 
     synchronized void processedAll() {
         state.processedAll();
+        if (!replayed.isEmpty()) {
+            state.owned().forEach(this::advanceReplay);
+        }
         releaseFinished();
     }
 
     synchronized boolean passGap(GrantedPosition to) {
-        return state.passGap(to);
+        boolean moved = state.passGap(to);
+        if (moved) {
+            advanceReplay(to);
+        }
+        return moved;
     }
 
     synchronized void seek(GrantedPosition to) {
         state.seek(to);
+        noteReplay(to);
+    }
+
+    private void advanceReplay(GrantedPosition to) {
+        GrantedPosition last = replayed.get(to.partition());
+        if (last != null && to.position().isAfter(last.position())) {
+            noteReplay(to);
+        }
+    }
+
+    private void noteReplay(GrantedPosition to) {
+        GrantedPosition last = stored.get(to.partition());
+        if (last != null && last.grant() == to.grant()) {
+            replayed.compute(
+                    to.partition(),
+                    (partition, before) -> last.position().isAfter(to.position()) ? to : null);
+        }
     }
 
     /** Called when the application knows that partitions are revoked. */

@@ -9,13 +9,13 @@ import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.connection.Connection;
-import io.taffrail.model.LogError;
 import io.taffrail.model.group.GrantedPosition;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -24,7 +24,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /**
  * Member of a group as a processor uses it. It reads only the partitions that the processor wants,
  * queues changes of the assignment, and keeps a revoked partition until {@link #release}. For one
- * thread, except {@link #consumer}.
+ * thread, except {@link #consumer} and {@link #abandon}.
  */
 public final class ProcessorInput {
     /** Records of one partition that are decoded at a time. */
@@ -51,6 +51,8 @@ public final class ProcessorInput {
     // The thread that closes the consumer calls the listener too.
     private final Queue<Change> changes = new ConcurrentLinkedQueue<>();
     private final Set<PartitionRef> wanted = ConcurrentHashMap.newKeySet();
+    private final Map<PartitionRef, ConsumerRecord> finished = new ConcurrentHashMap<>();
+    private volatile boolean abandoned;
 
     public ProcessorInput(
             String groupId,
@@ -81,7 +83,14 @@ public final class ProcessorInput {
 
     /** Returns records of one wanted partition. Returns early after a change. */
     public List<ConsumerRecord> take(long timeoutNanos) {
-        return consumer.pollOnePartition(timeoutNanos, maxRecords);
+        try {
+            return consumer.pollOnePartition(timeoutNanos, maxRecords);
+        } catch (IllegalStateException e) {
+            if (!abandoned) {
+                throw e;
+            }
+            return List.of(); // the client has closed the consumer
+        }
     }
 
     /** Removes and returns the oldest change, or null if there is none. */
@@ -104,15 +113,29 @@ public final class ProcessorInput {
 
     /** Counts these records and all before them as processed. */
     public void processed(List<ConsumerRecord> lastRecords) {
+        if (abandoned) {
+            return;
+        }
         for (ConsumerRecord last : lastRecords) {
             consumer.membership()
                     .processed(last.grant().orElseThrow().at(StreamingGroupConsumer.after(last)));
+            finished.remove(last.partitionRef(), last);
         }
+    }
+
+    /**
+     * Notes progress for {@link #abandon}, in case the next handler never returns. Cheaper than
+     * {@link #processed}.
+     */
+    public void finishedInOrder(ConsumerRecord record) {
+        finished.put(record.partitionRef(), record);
     }
 
     /** Commits in the background, also what an earlier commit failed to store. */
     public void commitSoon() {
-        consumer.commits().commitSoon();
+        if (!abandoned) {
+            consumer.commits().commitSoon();
+        }
     }
 
     public void release(Collection<GrantedPosition> grants) {
@@ -126,24 +149,20 @@ public final class ProcessorInput {
      *     would commit records that do not exist yet
      */
     public void startAt(PartitionRef partition, long offset) {
-        long committed = consumer.requireAssigned(partition).position().offset();
+        GrantedPosition grant = consumer.requireAssigned(partition);
+        long committed = grant.position().offset();
         if (offset > committed) {
-            requireInLog(partition, offset);
+            new StartOffsets(admin, partition).requireInLog(offset);
         }
         if (offset != committed) { // else the position keeps its leader epoch
-            consumer.seek(partition, StartFrom.offset(offset));
+            consumer.move(grant, new StartFrom.AtOffset(offset, OptionalInt.empty()));
         }
     }
 
-    private void requireInLog(PartitionRef partition, long offset) {
-        long end =
-                new StartOffsets(admin, partition).ask(OffsetSpec.latest()).offset().orElseThrow();
-        if (offset > end) {
-            throw TaffrailException.of(
-                    LogError.OFFSET_OUT_OF_RANGE,
-                    "cannot start %s at offset %d, because it ends at %d; was the topic created again?"
-                            .formatted(partition, offset, end));
-        }
+    /** Ignores all further progress, because handlers may fail for want of the closing client. */
+    public void abandon() {
+        processed(List.copyOf(finished.values()));
+        abandoned = true;
     }
 
     private final class Changes implements AssignmentListener {

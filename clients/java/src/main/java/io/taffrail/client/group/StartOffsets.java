@@ -4,11 +4,17 @@ package io.taffrail.client.group;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
+import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.Waits;
+import io.taffrail.model.LogError;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Lookup of the offset to which a start leads. A group needs the offset itself, because it commits
@@ -46,7 +52,44 @@ final class StartOffsets {
                                 : OffsetSpec.stable()));
     }
 
-    ListedOffset ask(OffsetSpec spec) {
+    /**
+     * Fails beyond the end of the log, where the group would commit records that do not exist yet.
+     */
+    void requireInLog(long offset) {
+        requireUpTo(ask(OffsetSpec.latest()).offset().orElseThrow(), offset);
+    }
+
+    /** Fails as {@link #requireInLog} does, but only warns if no broker names the end in time. */
+    void checkInLog(long offset, Duration patience) {
+        CompletableFuture<OptionalLong> asked =
+                admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
+                        .handle(
+                                (found, failure) ->
+                                        failure == null
+                                                ? found.get(partition).offset()
+                                                : OptionalLong.empty());
+        Waits.awaitDone(asked, patience);
+        asked.getNow(OptionalLong.empty())
+                .ifPresentOrElse(
+                        end -> requireUpTo(end, offset),
+                        () ->
+                                HealthLog.LOG.warn(
+                                        "{}: seeking to offset {} although no broker has named the end of the log;"
+                                                + " if the log ends earlier, the group may skip records",
+                                        partition,
+                                        offset));
+    }
+
+    private void requireUpTo(long end, long offset) {
+        if (offset > end) {
+            throw TaffrailException.of(
+                    LogError.OFFSET_OUT_OF_RANGE,
+                    "cannot start %s at offset %d, because it ends at %d; was the topic created again?"
+                            .formatted(partition, offset, end));
+        }
+    }
+
+    private ListedOffset ask(OffsetSpec spec) {
         ListedOffset found = Waits.await(admin.listOffsets(Map.of(partition, spec))).get(partition);
         if (found.error().isPresent()) {
             throw found.error().get();

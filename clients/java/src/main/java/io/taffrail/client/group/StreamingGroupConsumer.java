@@ -13,6 +13,7 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.ClusterMetadata;
 import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.model.LogError;
@@ -23,7 +24,6 @@ import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -55,6 +55,11 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     /** Maximum time for each of the two steps of closing: leaving, and committing without it. */
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
 
+    /** Times that a seek waits for the end of the log. It must also work without a broker. */
+    private static final Duration SEEK_PATIENCE = Duration.ofSeconds(10);
+
+    private static final Duration SEEK_PATIENCE_IN_OUTAGE = Duration.ofMillis(250);
+
     /** Delay before a topic that a broker does not know is read again. */
     private static final Duration UNKNOWN_TOPIC_DELAY = Duration.ofSeconds(1);
 
@@ -70,6 +75,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private final GroupMembership membership;
     private final GroupCommits commits;
     private final PartitionEnds ends;
+    private final ReturnedRecords returned;
     private final Object polling = new Object();
 
     /** Partitions of which the application was informed, with their grants. */
@@ -86,8 +92,12 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     /** Reasons why assigned partitions could not be read at the last attempt. */
     private final Map<PartitionRef, TaffrailException> unknown = new LinkedHashMap<>();
 
+    /** Assigned partitions for which the listener has not returned yet. Guarded by polling. */
+    private final Set<PartitionRef> unannounced = new LinkedHashSet<>();
+
     private final PollPace pace; // guarded by polling
     private boolean finishing; // guarded by polling
+    private PolledRecords lastPoll = PolledRecords.NONE; // guarded by polling
     private long returnedCount; // guarded by polling
     private volatile long processedCount;
     private volatile Optional<TransactionInput> transactions = Optional.empty();
@@ -115,6 +125,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         this.admin = admin;
         this.onClose = onClose;
         this.pace = new PollPace(settings);
+        this.returned = new ReturnedRecords(groupId, topics);
         this.reader = new StreamingConsumer(settings.reading(), connection, admin, () -> {});
         this.membership =
                 new GroupMembership(
@@ -131,6 +142,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     public List<ConsumerRecord> poll(Duration timeout) {
         long timeoutNanos = Waits.nanos(timeout);
         return pollWith(
+                false,
                 nowNanos -> {
                     List<ConsumerRecord> records =
                             awaitRecords(nowNanos + timeoutNanos, pace.nextLimit(nowNanos), false);
@@ -146,16 +158,17 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                     "maxRecords is " + maxRecords + ": allowed is 1 and above");
         }
         long timeoutNanos = Waits.nanos(timeout);
-        return pollWith(nowNanos -> collect(nowNanos + timeoutNanos, maxRecords));
+        return pollWith(true, nowNanos -> collect(nowNanos + timeoutNanos, maxRecords));
     }
 
     /** Polls records of the partition whose turn it is. */
     List<ConsumerRecord> pollOnePartition(long timeoutNanos, int maxRecords) {
-        return pollWith(nowNanos -> awaitRecords(nowNanos + timeoutNanos, maxRecords, true));
+        return pollWith(false, nowNanos -> awaitRecords(nowNanos + timeoutNanos, maxRecords, true));
     }
 
     /** Does what all polls share. {@code reading} gets the present time. */
-    private List<ConsumerRecord> pollWith(LongFunction<List<ConsumerRecord>> reading) {
+    private List<ConsumerRecord> pollWith(
+            boolean collects, LongFunction<List<ConsumerRecord>> reading) {
         if (Thread.holdsLock(polling)) {
             throw new IllegalStateException("cannot poll in the consumer's own listener");
         }
@@ -169,9 +182,10 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 commits.commitSoon();
             }
             processedCount = returnedCount;
-            List<ConsumerRecord> records = reading.apply(nowNanos);
-            returnedCount += records.size();
-            return records;
+            lastPoll = PolledRecords.NONE; // in case this poll throws
+            lastPoll = new PolledRecords(reading.apply(nowNanos), collects);
+            returnedCount += lastPoll.size();
+            return lastPoll;
         }
     }
 
@@ -359,7 +373,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
      * this member may not process.
      */
     private synchronized List<ConsumerRecord> deliver(List<ConsumerRecord> records) {
-        for (GrantedPosition refused : membership.deliver(positionsAfter(records))) {
+        List<GrantedPosition> positions = positionsAfter(records);
+        positions.forEach(each -> returned.add(ref(each), each));
+        for (GrantedPosition refused : membership.deliver(positions)) {
             stopReading(ref(refused)); // starts again at the position before these records
         }
         List<ConsumerRecord> granted = new ArrayList<>(records.size());
@@ -370,7 +386,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             }
         }
         transactions.ifPresent(input -> note(granted, input));
-        return Collections.unmodifiableList(granted);
+        return granted;
     }
 
     private void note(List<ConsumerRecord> records, TransactionInput input) {
@@ -484,10 +500,18 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                     });
             paused.retainAll(assigned.keySet());
             paused.removeAll(newlyAssigned);
+            unannounced.retainAll(assigned.keySet());
+            unannounced.addAll(newlyAssigned);
             unknown.keySet().retainAll(assigned.keySet());
             readOnly(now.mayProcess() ? owned : Map.of());
         }
-        inform(lost, newlyRevoked, newlyAssigned, now.revoked());
+        try {
+            inform(lost, newlyRevoked, now.revoked());
+        } finally {
+            if (!unannounced.isEmpty()) {
+                membership.lookAgain(); // so that no record comes before the listener's seek
+            }
+        }
     }
 
     private static boolean isSame(GrantedPosition one, GrantedPosition other) {
@@ -524,7 +548,6 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private void inform(
             Set<PartitionRef> lost,
             Set<PartitionRef> newlyRevoked,
-            Set<PartitionRef> newlyAssigned,
             List<GrantedPosition> toRelease) {
         AssignmentListener listener = settings.listener();
         try {
@@ -537,14 +560,16 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         } finally {
             membership.announced(toRelease);
         }
-        if (!newlyAssigned.isEmpty() && !left) {
-            listener.onAssigned(newlyAssigned);
+        if (!unannounced.isEmpty() && !left) {
+            listener.onAssigned(new LinkedHashSet<>(unannounced));
+            unannounced.clear();
         }
     }
 
     @Override
     public synchronized Set<PartitionRef> assignment() {
-        return membership.mayProcess() ? Set.copyOf(assigned.keySet()) : Set.of();
+        // Also after a session timeout. Else resume(assignment()) would leave them paused for ever.
+        return Set.copyOf(assigned.keySet());
     }
 
     @Override
@@ -560,17 +585,52 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     @Override
     public CompletableFuture<Void> commitAsync() {
         requireOwnCommits();
-        membership.processedAll();
+        if (Thread.holdsLock(polling) && finishing) {
+            processedAtClose();
+        } else {
+            membership.processedAll();
+        }
         return commits.commit();
+    }
+
+    /** Leaves out a poll whose work may have failed, because close also runs after an exception. */
+    private void processedAtClose() {
+        Map<PartitionRef, Long> unfinished = lastPoll.unfinished();
+        List<GroupMembership.Progress> open =
+                membership.progress().stream()
+                        .filter(each -> each.processed().position().offset() < each.nextOffset())
+                        .toList();
+        if (unfinished.isEmpty()) {
+            if (!open.isEmpty() && !lastPoll.isEmpty()) {
+                HealthLog.LOG.warn(
+                        "group {}: commit() during close includes the last poll, also after an exception;"
+                                + " call commit(record) in onRevoked",
+                        groupId);
+            }
+            membership.processedAll();
+            return;
+        }
+        for (GroupMembership.Progress each : open) {
+            long end =
+                    Math.min(
+                            each.nextOffset(),
+                            unfinished.getOrDefault(ref(each.processed()), Long.MAX_VALUE));
+            if (end > each.processed().position().offset()) {
+                membership.processed(
+                        each.processed().at(new LogPosition(end, OptionalInt.empty())));
+            }
+        }
     }
 
     @Override
     public CompletableFuture<Void> commitAsync(ConsumerRecord processed) {
         requireOwnCommits();
-        processed
-                .grant()
-                .or(() -> grant(processed.partitionRef()))
-                .ifPresent(grant -> membership.processed(grant.at(after(processed))));
+        if (returned.mayCommit(processed)) {
+            processed
+                    .grant()
+                    .or(() -> grant(processed.partitionRef()))
+                    .ifPresent(grant -> membership.processed(grant.at(after(processed))));
+        }
         return commits.commit();
     }
 
@@ -584,15 +644,40 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         requireOwnCommits(); // the records before the new position count as processed (T6)
         GrantedPosition grant = requireAssigned(partition);
         StartFrom.AtOffset target = new StartOffsets(admin, partition).find(start);
-        synchronized (this) {
-            if (!isSame(requireAssigned(partition), grant)) {
-                return; // a reset during the lookup counts (G1)
-            }
-            GrantedPosition to = grant.at(new LogPosition(target.offset(), target.leaderEpoch()));
-            membership.seek(to);
-            if (read.containsKey(partition)) {
-                reader.seek(partition, start(to));
-            }
+        if (start instanceof StartFrom.AtOffset && mayBeBeyondEnd(grant, target)) {
+            boolean isOutage = connection.channels().outageLog().failure().isPresent();
+            new StartOffsets(admin, partition)
+                    .checkInLog(
+                            target.offset(), isOutage ? SEEK_PATIENCE_IN_OUTAGE : SEEK_PATIENCE);
+        }
+        move(grant, target);
+    }
+
+    /**
+     * Returns false for a position of an earlier leader, because the reader follows a truncation
+     * (G9).
+     */
+    private boolean mayBeBeyondEnd(GrantedPosition grant, StartFrom.AtOffset target) {
+        PartitionRef partition = ref(grant);
+        int epoch = target.leaderEpoch().orElse(Integer.MAX_VALUE);
+        return target.offset()
+                        > Math.max(grant.position().offset(), highWatermark(partition).orElse(0))
+                && connection
+                        .metadata()
+                        .leader(partition)
+                        .filter(leader -> leader.epoch() > epoch)
+                        .isEmpty();
+    }
+
+    synchronized void move(GrantedPosition grant, StartFrom.AtOffset target) {
+        PartitionRef partition = ref(grant);
+        if (!isSame(requireAssigned(partition), grant)) {
+            return; // a reset during the lookup counts (G1)
+        }
+        GrantedPosition to = grant.at(new LogPosition(target.offset(), target.leaderEpoch()));
+        membership.seek(to);
+        if (read.containsKey(partition)) {
+            reader.seek(partition, start(to));
         }
     }
 
@@ -666,7 +751,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         boolean isMember = !closed && membership.mayProcess();
         List<ConsumerStats.Partition> partitions =
                 isMember ? membership.progress().stream().map(this::statsOf).toList() : List.of();
-        boolean knowsLag = isMember && partitions.stream().allMatch(each -> each.lag() != null);
+        boolean lacksTopic = partitions.isEmpty() && membership.missingTopic().isPresent();
+        boolean knowsLag =
+                isMember && !lacksTopic && partitions.stream().allMatch(each -> each.lag() != null);
         return new ConsumerStats(
                 isMember && membership.lastFailure().or(reader::lastFailure).isEmpty(),
                 lastFailure().map(Throwable::getMessage).orElse(null),
@@ -735,7 +822,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private void leave() {
         left = true;
         List<GrantedPosition> uncommitted = membership.uncommitted();
-        if (!await(membership.leave()).orElse(false) && !uncommitted.isEmpty()) {
+        if (!await(connection.track(membership.leave())).orElse(false) && !uncommitted.isEmpty()) {
             // The stream was broken. The grants are valid until other members get the partitions.
             if (await(commits.commit(uncommitted).thenApply(unused -> true)).isEmpty()) {
                 LOG.warn(

@@ -7,6 +7,8 @@ import io.taffrail.client.connection.LogLimit;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,6 +21,7 @@ final class Attempts implements AutoCloseable {
     private final DeadLetterTopic deadLetters;
     private final Counters counters;
     private final LogLimit limit = new LogLimit();
+    private volatile boolean interrupting;
 
     Attempts(
             Processor.BatchHandler handler,
@@ -41,11 +44,19 @@ final class Attempts implements AutoCloseable {
     }
 
     private Outcome call(List<ConsumerRecord> records, long failures) throws InterruptedException {
+        SavedBytes saved = new SavedBytes(records);
         try {
             handler.handle(records);
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {
+            if (isInterrupt(e)) { // the record is not at fault, so it must not be skipped
+                InterruptedException interrupt =
+                        new InterruptedException("the handler was interrupted");
+                interrupt.initCause(e);
+                throw interrupt;
+            }
+            saved.restore();
             Optional<Duration> later = policy.postponement(e);
             return later.isPresent()
                     ? new Outcome.Again(later.get(), failures, false)
@@ -53,6 +64,23 @@ final class Attempts implements AutoCloseable {
         }
         counters.processed.add(records.size());
         return Outcome.FINISHED;
+    }
+
+    /** Called before the handlers are interrupted. Their failures are no attempts from then on. */
+    void expectInterrupts() {
+        interrupting = true;
+    }
+
+    /** Ignores the causes behind a future, because they belong to another thread. */
+    private boolean isInterrupt(Exception thrown) {
+        return Thread.interrupted()
+                || interrupting
+                || FailurePolicy.causes(thrown)
+                        .takeWhile(
+                                each ->
+                                        !(each instanceof ExecutionException
+                                                || each instanceof CompletionException))
+                        .anyMatch(InterruptedException.class::isInstance);
     }
 
     private Outcome failed(List<ConsumerRecord> records, long failures, Exception error)

@@ -62,6 +62,23 @@ final class DeadLetterTopic implements AutoCloseable {
                         policy.retry().attempts(),
                         error);
         try {
+            return send(letter);
+        } catch (TaffrailException e) {
+            TaffrailException named =
+                    new TaffrailException(
+                            "cannot store the dead letter of %s in %s: %s"
+                                    .formatted(record, letter.topic(), e.getMessage()),
+                            e.reason().orElse(null),
+                            e.code(),
+                            e.metadata(),
+                            e.retriable(),
+                            e);
+            throw e.maybeStored() ? named.withMaybeStored() : named;
+        }
+    }
+
+    private boolean send(ProducerRecord letter) throws InterruptedException {
+        try {
             return await(() -> producer(Compression.NONE).send(letter), STOP_PATIENCE);
         } catch (TaffrailException e) {
             if (!e.is(LogError.BATCH_TOO_LARGE)) {

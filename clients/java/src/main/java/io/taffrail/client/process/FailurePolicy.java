@@ -59,10 +59,14 @@ public record FailurePolicy(RetrySettings retry, OnFailure choice, boolean outli
         return doubled.compareTo(LONGEST_DOUBLED) < 0 ? doubled : LONGEST_DOUBLED;
     }
 
+    /** Returns an exception and its causes. */
+    static Stream<Throwable> causes(Throwable thrown) {
+        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    }
+
     /** Returns the delay that an exception asks for, or empty if it is a failure. */
     Optional<Duration> postponement(Throwable thrown) {
-        return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
+        return causes(thrown)
                 .filter(RetryLaterException.class::isInstance)
                 .findFirst()
                 .map(later -> ((RetryLaterException) later).delay().orElse(retry.backoff()));

@@ -112,6 +112,9 @@ final class HandlerLoop<T extends Schedule.Task> {
             fail(fatal.why());
         } else {
             schedule.finish(task);
+            if (workers.runOnCaller()) {
+                task.records().forEach(input::finishedInOrder);
+            }
         }
     }
 

@@ -10,12 +10,17 @@ import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.client.group.ProcessorInput;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Life of a processor: assembles its loop, runs it once, and leaves the group. Thread-safe. */
 public final class Processing {
+    /** Time that the other handlers get if one has called {@link System#exit}. */
+    private static final Duration EXIT_PATIENCE = Duration.ofSeconds(1);
+
     private final ProcessorInput input;
     private final Connection connection;
     private final AssignmentListener listener;
@@ -58,7 +63,11 @@ public final class Processing {
     public void batches(
             int maxRecords, Duration maxWait, Processor.BatchHandler handler, FailurePolicy policy)
             throws InterruptedException {
-        run(new BatchSchedule(maxRecords, maxWait), 1, handler, policy);
+        run(
+                new BatchSchedule(maxRecords, maxWait),
+                1,
+                list -> handler.handle(new ArrayList<>(list)),
+                policy);
     }
 
     private <T extends Schedule.Task> void run(
@@ -95,7 +104,11 @@ public final class Processing {
 
     /** Returns whether the caller is a handler or listener of this processor. */
     public boolean isCurrent() {
-        return Thread.currentThread().equals(caller) || Workers.Worker.isCurrentOf(this);
+        return owns(Thread.currentThread());
+    }
+
+    private boolean owns(Thread thread) {
+        return thread.equals(caller) || Workers.Worker.isOf(thread, this);
     }
 
     /** Runs an action on the processor's thread after it has left its group. */
@@ -104,18 +117,42 @@ public final class Processing {
     }
 
     /**
-     * Waits for the end of a stopped processor. After the timeout, leaves the group without its
-     * handlers.
+     * Waits for the end of a stopped processor. After the timeout, its handlers commit nothing
+     * more.
      */
-    public void close(Duration timeout) {
+    public void awaitEnd(Duration timeout) {
         synchronized (this) {
             closed = true;
         }
-        if (caller != null && !Waits.awaitDone(ended, timeout)) {
+        if (caller != null && !endsWithin(timeout)) {
+            input.abandon();
             HealthLog.LOG.warn(
-                    "group {}: closing while a handler still runs, so its record will be repeated",
+                    "group {}: closing before the processor has ended, so records may be repeated",
                     input.groupId());
         }
+    }
+
+    private boolean endsWithin(Duration timeout) {
+        boolean shortens = timeout.compareTo(EXIT_PATIENCE) > 0 && isExiting();
+        return Waits.awaitDone(ended, shortens ? EXIT_PATIENCE : timeout);
+    }
+
+    /**
+     * Returns whether a handler is in {@link System#exit}, which waits for the hook that closes the
+     * client.
+     */
+    private boolean isExiting() {
+        return Thread.getAllStackTraces().entrySet().stream()
+                .filter(each -> owns(each.getKey()))
+                .flatMap(each -> Arrays.stream(each.getValue()))
+                .anyMatch(
+                        frame ->
+                                frame.getClassName().equals("java.lang.Runtime")
+                                        && frame.getMethodName().equals("exit"));
+    }
+
+    /** Leaves the group, also if a handler still runs. */
+    public void close() {
         input.consumer().close();
     }
 }

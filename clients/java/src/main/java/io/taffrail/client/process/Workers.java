@@ -25,8 +25,8 @@ final class Workers<T extends Schedule.Task> {
             setDaemon(true);
         }
 
-        static boolean isCurrentOf(Object owner) {
-            return Thread.currentThread() instanceof Worker worker && worker.owner.equals(owner);
+        static boolean isOf(Thread thread, Object owner) {
+            return thread instanceof Worker worker && worker.owner.equals(owner);
         }
     }
 
@@ -50,7 +50,7 @@ final class Workers<T extends Schedule.Task> {
      * Runs a task on this thread if the concurrency is 1. Otherwise {@link #collect} reports it.
      */
     void begin(T task, BiConsumer<T, Outcome> receiver) {
-        if (concurrency == 1) {
+        if (runOnCaller()) {
             receiver.accept(task, attempts.attempt(task));
             return;
         }
@@ -72,6 +72,10 @@ final class Workers<T extends Schedule.Task> {
         return first != null;
     }
 
+    boolean runOnCaller() {
+        return concurrency == 1;
+    }
+
     boolean areAllBusy() {
         return busy == concurrency;
     }
@@ -82,6 +86,7 @@ final class Workers<T extends Schedule.Task> {
 
     /** Interrupts the running handlers, and lets the threads end. */
     void shutDown() {
+        attempts.expectInterrupts();
         busy -= threads.shutdownNow().size();
     }
 }

@@ -74,7 +74,7 @@ final class WriterSession {
                 TransactRequest.newBuilder().setNumber(number).addAllPositions(positions);
         Metadata trace = small.trace();
         small.moveTo(request);
-        CompletableFuture<Void> stored = isLarge ? streams.end(request) : DONE;
+        CompletableFuture<Void> stored = isLarge ? connection.track(streams.end(request)) : DONE;
         if (!isLarge && request.getRecordsCount() == 0 && positions.isEmpty()) {
             return lastCommit.copy();
         }
