@@ -125,6 +125,8 @@ func (c *Consumer) announce(ctx context.Context, assigned []*holding) error {
 				in.releaseIfFree(h)
 			} else if offset, found := starts[h.TopicPartition]; found && offset != h.taken.offset && in.holds(h) && !h.revoked {
 				if offset > h.stored.offset {
+					in.warn("%s-%d starts at offset %d, above the group's %d. That is normal after a crash, but skips records if the topic was created again",
+						h.Topic, h.Partition, offset, h.stored.offset)
 					in.deferSeek(h, offset)
 				} else {
 					in.seek(h, offset)

@@ -72,7 +72,7 @@ export class Listener {
       return { holding, offset };
     });
     for (const { holding, offset } of checked)
-      if (!holding.gone && !holding.revoked) this.seeks.seek(holding, offset);
+      if (!holding.gone && !holding.revoked) this.seeks.start(holding, offset);
   }
 }
 

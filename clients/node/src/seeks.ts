@@ -17,6 +17,16 @@ export class Seeks {
     private readonly signal: AbortSignal,
   ) {}
 
+  /** Seeks to the offset that the application has stored for a new partition. */
+  start(holding: Holding, offset: number): void {
+    const { granted, stored } = holding;
+    if (offset > stored.offset)
+      this.subscription.warn(
+        `${granted.topic}-${granted.partition} starts at offset ${offset}, above the group's ${stored.offset}. That is normal after a crash, but skips records if the topic was created again`,
+      );
+    this.seek(holding, offset);
+  }
+
   seek(holding: Holding, offset: number): void {
     if (offset <= Math.max(holding.highWatermark ?? 0, holding.received.offset))
       return this.subscription.inbox.seek(holding, offset);

@@ -13,6 +13,10 @@ from taffrail._waiting import Steps, in_thread, result_of, start_thread
 from taffrail.v1.log_service_pb2 import ISOLATION_READ_UNCOMMITTED
 
 _AGAIN_SECONDS = 0.5
+_AHEAD = (
+    "%s starts at offset %d, above the group's %d. "
+    "That is normal after a crash, but skips records if the topic was created again"
+)
 
 
 def start_at(
@@ -36,6 +40,8 @@ def start_at(
             del starts[partition]
         elif starts[partition] > end:
             raise _beyond_end(partition, starts[partition], end)
+        else:
+            LOG.warning(_AHEAD, partition, starts[partition], partition.stored.offset)
     with subscription.lock:
         for partition, offset in starts.items():
             if not (partition.lost or partition.revoked or offset == partition.taken.offset):

@@ -192,5 +192,8 @@ record SinkCases(Run run) {
         assertThat(member.offsets(0)).isEqualTo(Run.range(4, 20));
         assertThat(member.offsets(1)).isEqualTo(Run.range(17, 20));
         assertThat(member.offsets(2)).isEqualTo(Run.range(10, 20));
+        assertThat(run.log())
+                .contains("-1 starts at offset 17, above the group's 10")
+                .doesNotContain("starts at offset 4");
     }
 }

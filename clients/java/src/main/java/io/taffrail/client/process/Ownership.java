@@ -6,6 +6,7 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Processor;
 import io.taffrail.client.RetryLaterException;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.group.ProcessorInput;
 import io.taffrail.model.group.GrantedPosition;
 import java.util.ArrayList;
@@ -135,9 +136,22 @@ final class Ownership {
                     "expected offsets for some of " + ready + ", but found " + starts);
         }
         try {
-            starts.forEach(input::startAt);
+            starts.forEach(this::start);
         } catch (TaffrailException e) {
             throw e.retriable() ? new RetryLaterException() : e;
+        }
+    }
+
+    private void start(PartitionRef partition, Long offset) {
+        input.startAt(partition, offset);
+        long committed = starting.get(partition).position().offset();
+        if (offset > committed) {
+            HealthLog.LOG.warn(
+                    "{} starts at offset {}, above the group's {}. That is normal after a crash,"
+                            + " but skips records if the topic was created again",
+                    partition,
+                    offset,
+                    committed);
         }
     }
 
