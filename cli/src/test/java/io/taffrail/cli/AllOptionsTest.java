@@ -106,6 +106,7 @@ class AllOptionsTest {
                 .containsExactlyInAnyOrder(
                         "taffrail server",
                         "taffrail dev-cluster",
+                        "taffrail test-node",
                         "taffrail console",
                         "taffrail kafka-gateway",
                         "taffrail quickstart",
