@@ -61,7 +61,7 @@ func (p *producer) awaitResult(ctx context.Context, s submission, submit func(*s
 	}
 }
 
-// storeLetter compresses a record that is too large, whatever the client's codec. It records no span,
+// storeLetter compresses a record that is too large, even without a codec in the client. It records no span,
 // so that the letter keeps its headers.
 func (p *producer) storeLetter(ctx context.Context, topic string, letter Record) error {
 	letter.Timestamp = time.Now()

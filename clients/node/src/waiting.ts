@@ -21,7 +21,7 @@ export class Signal {
   }
 }
 
-// One listener for each signal, because Node warns of a leak at eleven.
+// Waits share one listener for each signal, because Node warns of a leak above ten listeners.
 const listeners = new WeakMap<AbortSignal, Set<() => void>>();
 
 function callListeners(this: AbortSignal): void {

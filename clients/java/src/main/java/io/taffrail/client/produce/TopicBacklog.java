@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  */
 final class TopicBacklog {
     /**
-     * One call of send or append, whose memory is reserved.
+     * Waiting call of send or append. Its memory is reserved.
      *
      * @param enqueue puts its records into a batch
      * @param done like {@code result}, but the application cannot cancel it
