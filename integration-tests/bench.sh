@@ -116,7 +116,7 @@ case $command in
             main=ClientSpeed
         fi
         # shellcheck disable=SC2046,SC2086
-        exec "$java" -Xms2g -Xmx2g $(jvm_args) -Dcompare.launcher="$root/bin/taffrail" -Dcompare.kafka="$kafka" ${JAVA_ARGS:-} \
+        exec "$java" -Xmx1g $(jvm_args) -Dcompare.launcher="$root/bin/taffrail" -Dcompare.kafka="$kafka" ${JAVA_ARGS:-} \
             -Dclients.programs="$module/target/clients" -cp "$(class_path)" "io.taffrail.benchmark.compare.$main" "$@"
         ;;
     jmh)

@@ -23,6 +23,11 @@ final class Background implements AutoCloseable {
                         }));
     }
 
+    /** Throws the failure of a task, if there is one. */
+    void check() {
+        tasks.forEach(task -> task.getNow(null));
+    }
+
     boolean goesOn() {
         return !stopping;
     }

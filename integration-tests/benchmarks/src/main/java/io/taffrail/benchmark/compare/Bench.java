@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.compare;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.taffrail.cli.node.NodeAddresses;
 import io.taffrail.model.HostPort;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,10 +18,12 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -26,14 +32,14 @@ import java.util.stream.Stream;
 final class Bench implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    /** Share of the used processor time below which the JIT compilers count as finished. */
-    private static final double WARM_JIT_SHARE = 0.1;
-
-    private static final Duration WARM_UP_STEP = Duration.ofSeconds(5);
-    private static final Duration LONGEST_WARM_UP = Duration.ofMinutes(1);
+    private static final Pattern FORWARDED =
+            Pattern.compile("^taffrail_(produce|fetch)_forwarded_bytes_total");
 
     private final Product product;
-    private final boolean slowDisk;
+    private final Workload.Cluster cluster;
+    private final Path folder;
+    private final List<ProcessBuilder> commands = new ArrayList<>();
+    private final List<String> topics = new ArrayList<>();
     private final List<NodeAddresses> addresses;
     private final List<Process> nodes = new ArrayList<>();
     private final Optional<HostPort> gatewayAddress;
@@ -41,14 +47,13 @@ final class Bench implements AutoCloseable {
     /** Nodes, and the gateway if there is one. */
     private final List<Process> servers = new ArrayList<>();
 
-    private Client client; // null before the start
-    private Path folder; // null before the start
+    private Client client; // null while the nodes are down
     private double startMs;
     private int names;
-    private boolean cold = true;
 
-    Bench(Product product, Workload.Suite suite) {
-        this.slowDisk = suite.slowDisk;
+    Bench(Product product, Workload.Cluster cluster, Path folder) {
+        this.cluster = cluster;
+        this.folder = folder;
         this.product = product;
         this.gatewayAddress =
                 product == Product.GATEWAY ? Optional.of(FreePorts.next()) : Optional.empty();
@@ -59,40 +64,57 @@ final class Bench implements AutoCloseable {
                                                 FreePorts.next(),
                                                 FreePorts.next(),
                                                 FreePorts.next()))
-                        .limit(suite.nodes)
+                        .limit(cluster.nodes)
                         .toList();
     }
 
     /** Starts the nodes, and waits until a record is acknowledged. */
-    void start(Path folder) throws Exception {
-        this.folder = folder;
-        List<ProcessBuilder> commands = new ArrayList<>();
+    void start() throws Exception {
         for (int id = 0; id < addresses.size(); id++) {
             Path home = Files.createDirectories(folder.resolve("node-" + id));
             commands.add(
-                    product.node(id, addresses, home, slowDisk)
+                    product.node(id, addresses, home, cluster.slowDisk)
                             .redirectErrorStream(true)
                             .redirectOutput(home.resolve("server.log").toFile()));
         }
         product.connect(bootstrap()).close(); // loads classes of the client before the time runs
         long startNanos = System.nanoTime();
+        launch();
+        startMs = (System.nanoTime() - startNanos) / 1e6;
+    }
+
+    /** Starts the nodes on the data that they have, and waits until a record is acknowledged. */
+    void launch() throws Exception {
         for (ProcessBuilder command : commands) {
-            Process node = command.start();
-            nodes.add(node);
-            servers.add(node);
+            nodes.add(startServer(command));
         }
         await("the nodes listen", () -> addresses.stream().allMatch(node -> listens(node.api())));
         if (gatewayAddress.isPresent()) {
-            servers.add(
+            startServer(
                     Product.gateway(gatewayAddress.get(), brokers())
                             .redirectErrorStream(true)
-                            .redirectOutput(folder.resolve("gateway.log").toFile())
-                            .start());
+                            .redirectOutput(folder.resolve("gateway.log").toFile()));
             await("the gateway listens", () -> listens(gatewayAddress.get()));
         }
         client = product.connect(bootstrap());
         await("the nodes accept a topic", this::storesARecord);
-        startMs = (System.nanoTime() - startNanos) / 1e6;
+    }
+
+    private Process startServer(ProcessBuilder command) throws IOException {
+        if (cluster.shared) { // Counts connects through RMI
+            command.environment()
+                    .put(
+                            "JDK_JAVA_OPTIONS",
+                            "-XX:+AlwaysPreTouch -Djava.rmi.server.hostname=127.0.0.1");
+        }
+        Process server = command.start();
+        servers.add(server);
+        return server;
+    }
+
+    /** Returns a second cluster like this one, which is not started yet. */
+    Bench twin() {
+        return new Bench(product, cluster, folder.resolve("twin"));
     }
 
     private boolean listens(HostPort address) {
@@ -148,41 +170,12 @@ final class Bench implements AutoCloseable {
         return startMs;
     }
 
-    /**
-     * Repeats work until the JIT compilers of nodes and client have finished with it. They share
-     * the cores with the work, so the first time can take a minute for each node.
-     */
-    void warmUp(Callable<?> work) throws Exception {
-        long endNanos = System.nanoTime() + LONGEST_WARM_UP.toNanos() * (cold ? nodes.size() : 1);
-        cold = false;
-        double share;
-        do {
-            share = jitShareDuring(work);
-        } while (share > WARM_JIT_SHARE && System.nanoTime() - endNanos < 0);
-        if (share > WARM_JIT_SHARE) {
-            System.err.printf(
-                    "not warm: the JIT compilers still take %.0f %% of the processor time%n",
-                    100 * share);
-        }
+    List<ProcessHandle> servers() {
+        return servers.stream().map(Process::toHandle).toList();
     }
 
-    private double jitShareDuring(Callable<?> work) throws Exception {
-        Usage before = usage();
-        double jitBefore = jitSeconds();
-        Usage used;
-        do {
-            work.call();
-            used = usage().minus(before);
-        } while (used.elapsed() < WARM_UP_STEP.toSeconds());
-        return (jitSeconds() - jitBefore) / (used.brokers() + used.client());
-    }
-
-    private double jitSeconds() throws IOException {
-        double seconds = JitTime.seconds(ProcessHandle.current());
-        for (Process node : servers) {
-            seconds += JitTime.seconds(node.toHandle());
-        }
-        return seconds;
+    Path folder() {
+        return folder;
     }
 
     /** Returns a new name for a topic or a group. */
@@ -201,7 +194,15 @@ final class Bench implements AutoCloseable {
         }
         String topic = name();
         client.createTopic(topic, replicas, load.fsync());
+        topics.add(topic);
         return topic;
+    }
+
+    void deleteTopics() throws Exception {
+        for (String topic : topics) {
+            client.deleteTopic(topic);
+        }
+        topics.clear();
     }
 
     /** Returns a writer that is connected: it has stored an empty record in each partition. */
@@ -224,21 +225,30 @@ final class Bench implements AutoCloseable {
     Usage usage() {
         return new Usage(
                 System.nanoTime() / 1e9,
-                servers.stream().mapToDouble(node -> cpuSeconds(node.toHandle())).sum(),
-                cpuSeconds(ProcessHandle.current()));
-    }
-
-    private static double cpuSeconds(ProcessHandle process) {
-        return process.info().totalCpuDuration().orElseThrow().toNanos() / 1e9;
+                servers().stream().mapToDouble(Jvm::cpuSeconds).sum(),
+                Jvm.cpuSeconds(ProcessHandle.current()));
     }
 
     int nodeCount() {
         return nodes.size();
     }
 
-    /** Returns what has been written to the nodes' disk so far, by any process. */
-    DiskWrites diskWrites() throws IOException, InterruptedException {
-        return DiskWrites.to(folder);
+    /** Returns the bytes that brokers have forwarded for clients, or empty if they count none. */
+    OptionalDouble forwardedBytes() throws IOException {
+        if (product == Product.KAFKA) {
+            return OptionalDouble.empty();
+        }
+        List<String> lines = new ArrayList<>();
+        for (NodeAddresses node : addresses) {
+            try (InputStream page =
+                    URI.create("http://" + node.http() + "/metrics").toURL().openStream()) {
+                new String(page.readAllBytes(), UTF_8).lines().forEach(lines::add);
+            }
+        }
+        return lines.stream()
+                .filter(FORWARDED.asPredicate())
+                .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+                .reduce(Double::sum);
     }
 
     /** Returns the resident memory of the node that has most. */
@@ -254,11 +264,30 @@ final class Bench implements AutoCloseable {
         return kib * 1024 / 1e6;
     }
 
-    @Override
-    public void close() {
+    /** Stops the nodes with SIGTERM, and waits until they have ended. */
+    void stop() throws Exception {
+        closeClient();
+        servers.forEach(Process::destroy);
+        await("the nodes stop", () -> servers.stream().noneMatch(Process::isAlive));
+        killAll();
+    }
+
+    void killAll() {
+        closeClient();
+        servers.forEach(server -> server.destroyForcibly().onExit().join());
+        servers.clear();
+        nodes.clear();
+    }
+
+    private void closeClient() {
         if (client != null) {
             client.close();
+            client = null;
         }
-        servers.forEach(server -> server.destroyForcibly().onExit().join());
+    }
+
+    @Override
+    public void close() {
+        killAll();
     }
 }

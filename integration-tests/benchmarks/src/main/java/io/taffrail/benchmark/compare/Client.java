@@ -11,6 +11,12 @@ interface Client extends AutoCloseable {
     /** Maximum number of records from one poll. */
     int POLL_RECORDS = 1000;
 
+    /** Memory for the records that a tuned member fetches ahead. */
+    int FETCH_BYTES = 32 << 20;
+
+    /** Kafka visits all partitions in each poll, so a tuned member has few and large ones. */
+    int TUNED_POLL_RECORDS = 5_000;
+
     Duration POLL = Duration.ofMillis(20);
 
     interface Writer extends AutoCloseable {
@@ -88,8 +94,11 @@ interface Client extends AutoCloseable {
     /** Returns a reader of the committed records of partition 0, from its start. */
     Reader reader(String topic);
 
-    /** Returns the only member of a new group. It commits automatically, as it does by default. */
-    Reader groupReader(String group, String topic);
+    /**
+     * Returns the only member of a new group. It commits automatically, and may start at either end
+     * of the log.
+     */
+    Reader groupReader(String group, String topic, Load load);
 
     Member member(String group, String topic);
 

@@ -37,6 +37,7 @@ public final class ClientSpeed implements Callable<Integer> {
 
     private static final int PARTITIONS = 6;
     private static final int MEMORY_RECORDS = 10_000_000;
+    private static final int FORWARDED_RECORDS = 100_000;
     private static final List<String> MODES = List.of("produce", "consume");
 
     /** Languages. Their numbers of small records take a few seconds. */
@@ -56,6 +57,14 @@ public final class ClientSpeed implements Callable<Integer> {
             this.program = program;
             this.records = records;
             this.libraries = libraries;
+        }
+
+        /** Returns a command that knows only the first node. */
+        String command(
+                String library, String mode, Bench bench, String topic, int size, int count) {
+            String address = bench.bootstrap().split(",", 2)[0];
+            return "%s %s %s %s %s %d %d"
+                    .formatted(program, library, mode, address, topic, size, count);
         }
 
         List<String> libraries() {
@@ -82,6 +91,12 @@ public final class ClientSpeed implements Callable<Integer> {
             description = "Instead, watch the packages' memory over ten million records.")
     private boolean memory;
 
+    @Option(
+            names = "--forwarded",
+            description =
+                    "Instead, count the bytes that three nodes forward for the packages, with RF 3.")
+    private boolean forwarded;
+
     @Option(names = "--directory", description = "Keep the nodes' data below this folder.")
     private Path directory = Path.of(System.getProperty("java.io.tmpdir"));
 
@@ -103,12 +118,53 @@ public final class ClientSpeed implements Callable<Integer> {
             return CommandLine.ExitCode.USAGE;
         }
         Path folder = Files.createTempDirectory(directory, "clients");
-        try (Bench ours = new Bench(Product.TAFFRAIL, Workload.Suite.ONE);
-                Bench theirs = new Bench(Product.KAFKA, Workload.Suite.ONE)) {
+        if (forwarded) {
+            countForwarded(folder);
+        } else {
+            besideKafka(folder);
+        }
+        MoreFiles.deleteRecursively(folder);
+        return 0;
+    }
+
+    /** Lets each package write and read with the address of one of three nodes. */
+    private void countForwarded(Path folder) throws Exception {
+        try (Bench bench = new Bench(Product.TAFFRAIL, Workload.Cluster.NEW_THREE, folder)) {
+            bench.start();
+            System.out.println("| language | workload | forwarded bytes for each byte |");
+            for (Language language : languages) {
+                String topic = bench.topic(Load.defaults(PARTITIONS));
+                for (String mode : MODES) {
+                    double before = bench.forwardedBytes().orElseThrow();
+                    measure(
+                            language.command(
+                                    "taffrail", mode, bench, topic, 1_000, FORWARDED_RECORDS),
+                            FORWARDED_RECORDS);
+                    double bytes = bench.forwardedBytes().orElseThrow() - before;
+                    System.out.printf(
+                            Locale.ROOT,
+                            "| %s | %s | %.3f |%n",
+                            language,
+                            mode,
+                            bytes / 1_000 / FORWARDED_RECORDS);
+                }
+                bench.deleteTopics();
+            }
+        }
+    }
+
+    private void besideKafka(Path folder) throws Exception {
+        try (Bench ours =
+                        new Bench(
+                                Product.TAFFRAIL,
+                                Workload.Cluster.ONE,
+                                folder.resolve("taffrail"));
+                Bench theirs =
+                        new Bench(Product.KAFKA, Workload.Cluster.ONE, folder.resolve("kafka"))) {
             taffrail = ours;
             kafka = theirs;
-            taffrail.start(folder.resolve("taffrail"));
-            kafka.start(folder.resolve("kafka"));
+            taffrail.start();
+            kafka.start();
             System.out.println(
                     memory
                             ? "| language | workload | MB after 2 million records | after 10 million |"
@@ -121,8 +177,6 @@ public final class ClientSpeed implements Callable<Integer> {
                 }
             }
         }
-        MoreFiles.deleteRecursively(folder);
-        return 0;
     }
 
     private void watchMemory(Language language) throws Exception {
@@ -209,22 +263,13 @@ public final class ClientSpeed implements Callable<Integer> {
             Language language, String library, List<String> modes, int size, int records)
             throws Exception {
         Bench bench = library.startsWith("taffrail") ? taffrail : kafka;
-        String topic = bench.topic(Load.KEYED.withPartitions(PARTITIONS));
+        String topic = bench.topic(Load.defaults(PARTITIONS));
         Map<String, Result> results = new LinkedHashMap<>();
         for (String mode : modes) {
-            String command =
-                    "%s %s %s %s %s %d %d"
-                            .formatted(
-                                    language.program,
-                                    library,
-                                    mode,
-                                    bench.bootstrap(),
-                                    topic,
-                                    size,
-                                    records);
+            String command = language.command(library, mode, bench, topic, size, records);
             results.put(mode, measure(command, records - records / 5));
         }
-        bench.client().deleteTopic(topic);
+        bench.deleteTopics();
         return results;
     }
 

@@ -6,20 +6,21 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Writes that a block device has completed. The kernel counts a flush of its cache as one. */
-record DiskWrites(long operations, long bytes) {
+record DiskWrites(long operations, long bytes, long busyMs) {
     private static final int WRITES_FIELD = 4;
     private static final int SECTORS_FIELD = 6;
+    private static final int BUSY_FIELD = 9;
     private static final int SECTOR_BYTES = 512;
 
-    /**
-     * Returns the counts of the device that holds a folder. Writes its page cache back first, so
-     * that a product without fsync gets the writes that it has caused.
-     */
-    static DiskWrites to(Path folder) throws IOException, InterruptedException {
-        new ProcessBuilder("sync", "--file-system", folder.toString())
-                .inheritIO()
-                .start()
-                .waitFor();
+    /** Writes the page cache of a folder's file system back. */
+    static void sync(Path folder) throws IOException, InterruptedException {
+        if (new ProcessBuilder("sync", "--file-system", folder.toString()).start().waitFor() != 0) {
+            throw new IOException("sync has failed for " + folder);
+        }
+    }
+
+    /** Returns the counts of the device that holds a folder. */
+    static DiskWrites to(Path folder) throws IOException {
         Path stat = Path.of("/sys/dev/block", device(folder), "stat");
         if (!Files.exists(stat)) {
             throw new IOException(
@@ -31,7 +32,8 @@ record DiskWrites(long operations, long bytes) {
         String[] fields = Files.readString(stat).strip().replaceAll(" +", " ").split(" ", -1);
         return new DiskWrites(
                 Long.parseLong(fields[WRITES_FIELD]),
-                Long.parseLong(fields[SECTORS_FIELD]) * SECTOR_BYTES);
+                Long.parseLong(fields[SECTORS_FIELD]) * SECTOR_BYTES,
+                Long.parseLong(fields[BUSY_FIELD]));
     }
 
     /** Returns the major and minor number, which Linux packs into one. */
@@ -41,6 +43,7 @@ record DiskWrites(long operations, long bytes) {
     }
 
     DiskWrites minus(DiskWrites other) {
-        return new DiskWrites(operations - other.operations, bytes - other.bytes);
+        return new DiskWrites(
+                operations - other.operations, bytes - other.bytes, busyMs - other.busyMs);
     }
 }

@@ -4,33 +4,44 @@ package io.taffrail.benchmark.compare;
 /** Measured quantity. */
 enum Figure {
     MB_PER_S("MB/s"),
-    RECORDS_PER_S("records/s"),
     SHARE("share of the rate without transactions"),
     WAITING_SHARE("the same if the producer waits for each commit"),
     COMMITS_PER_S("commits/s"),
-    BROKER_CPU("brokers, CPU-s/GB"),
-    CLIENT_CPU("client, CPU-s/GB"),
-    ACK_P50("acknowledgement p50, ms"),
-    ACK_P99("acknowledgement p99, ms"),
-    ACK_P999("acknowledgement p99.9, ms"),
     END_TO_END_P50("end to end p50, ms"),
     END_TO_END_P99("end to end p99, ms"),
     END_TO_END_P999("end to end p99.9, ms"),
+    ACK_P50("acknowledgement p50, ms"),
+    ACK_P99("acknowledgement p99, ms"),
+    READ_PERCENT("% of the acknowledged records read when sending ends"),
+    CATCH_UP_MB_PER_S("MB/s of the reader that catches up"),
     TIME_MS("ms"),
     READ_PAUSE_MS("longest pause in reading, ms"),
-    CORE_PERCENT("% of a core"),
+    CREATE_SECONDS("create and write once, s"),
+    STOP_SECONDS("stop, s"),
+    START_SECONDS("start and write once, s"),
+    RECOVER_SECONDS("the same after a kill, s"),
+    CORE_PERCENT("brokers, % of a core"),
+    CPU_TO_EMPTY("CPU against an empty node"),
+    BROKER_CPU("brokers, CPU-s/GB"),
+    CLIENT_CPU("client, CPU-s/GB"),
+    BROKER_CALLS("brokers, system calls/MB"),
+    CLIENT_CALLS("client, system calls/MB"),
+    BROKER_WAKE_UPS("brokers, wake-ups/MB"),
+    CLIENT_WAKE_UPS("client, wake-ups/MB"),
+    BROKER_ALLOCATED("brokers, allocated bytes/byte"),
+    CLIENT_ALLOCATED("client, allocated bytes/byte"),
+    FORWARDED("forwarded bytes/byte"),
     DISK_WRITES("disk writes/s of a node"),
-    DISK_BYTES("bytes that a node writes for each byte"),
-    RSS_MB("RSS of the largest node, MB");
+    DISK_WRITES_PER_MB("disk writes/MB of a node"),
+    DISK_BYTES("disk bytes/byte of a node"),
+    RSS_MB("RSS of the largest node, MB"),
+    MEGABYTES("MB in a round"),
+    JIT_PERCENT("JIT compilers, % of the CPU time"),
+    RESTING_PERCENT("resting side, % of the machine");
 
     final String unit;
 
     Figure(String unit) {
         this.unit = unit;
-    }
-
-    /** Returns a number that is the higher, the better a value is. */
-    double score(double value) {
-        return compareTo(COMMITS_PER_S) <= 0 ? value : 1 / value;
     }
 }

@@ -80,10 +80,10 @@ public final class Groups {
         return topic;
     }
 
-    Map<Figure, Double> firstRecord() throws Exception {
+    Trial firstRecord() throws Exception {
         String topic = bench.topic(Load.PROMPT);
         bench.writer(topic, Load.PROMPT).close();
-        return Rounds.steady(Figure.TIME_MS, () -> timeToRead(bench.name(), topic, 1));
+        return length -> timeToRead(bench.name(), topic, 1);
     }
 
     /** Measures the time from the creation of a member until it reads so many partitions. */
@@ -101,14 +101,11 @@ public final class Groups {
         try (Background threads = new Background()) {
             String topic = busyTopic(threads, SHARED_PARTITIONS, BETWEEN_RECORDS.multipliedBy(10));
             Set<Integer> read = startMember(threads, topic, topic);
-            return Rounds.steady(
-                    Figure.TIME_MS,
-                    () -> {
-                        TimeUnit.SECONDS.sleep(1); // so that the group is at rest
-                        read.clear();
-                        Bench.await("one member reads all", () -> read.size() == SHARED_PARTITIONS);
-                        return timeToRead(topic, topic, SHARED_PARTITIONS / 2);
-                    });
+            Bench.await("one member reads all", () -> read.size() == SHARED_PARTITIONS);
+            TimeUnit.SECONDS.sleep(1); // so that the group is at rest
+            return timeToRead(topic, topic, SHARED_PARTITIONS / 2);
+        } finally {
+            bench.deleteTopics();
         }
     }
 
@@ -117,7 +114,7 @@ public final class Groups {
             String topic = busyTopic(threads, 2, BETWEEN_RECORDS);
             Set<Integer> read = startMember(threads, topic, topic);
             Bench.await("one member reads all", () -> read.size() == 2);
-            return Rounds.steady(Figure.TIME_MS, () -> killAMember(topic, read));
+            return killAMember(topic, read);
         }
     }
 
@@ -221,7 +218,7 @@ public final class Groups {
                 threads.run(() -> commitSteadily(threads, member, latencies));
             }
             TimeUnit.SECONDS.sleep(WARM_UP.toSeconds());
-            return Rounds.steady(Figure.ACK_P50, () -> commitsOfARound(latencies));
+            return commitsOfARound(latencies);
         }
     }
 
@@ -245,7 +242,7 @@ public final class Groups {
         Map<Figure, Double> figures = new EnumMap<>(Figure.class);
         Usage before = bench.usage();
         latencies.takeAcknowledgements(figures);
-        TimeUnit.SECONDS.sleep(3);
+        TimeUnit.SECONDS.sleep(10);
         long commits = latencies.takeAcknowledgements(figures);
         Usage used = bench.usage().minus(before);
         figures.put(Figure.COMMITS_PER_S, commits / used.elapsed());

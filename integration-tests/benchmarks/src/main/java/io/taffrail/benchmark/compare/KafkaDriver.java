@@ -36,6 +36,17 @@ final class KafkaDriver implements Client {
                     "isolation.level",
                     "read_committed");
 
+    static final Map<String, Object> TUNED_MEMBER =
+            Map.of(
+                    "max.poll.records",
+                    TUNED_POLL_RECORDS,
+                    "fetch.max.bytes",
+                    FETCH_BYTES,
+                    "max.partition.fetch.bytes",
+                    4 << 20);
+
+    static final Map<String, Object> TUNED_PRODUCER = Map.of("max.request.size", 4 << 20);
+
     /** Lets the system size the sockets' buffers, as it does for Taffrail. */
     static final Map<String, Object> SOCKETS =
             Map.of("send.buffer.bytes", -1, "receive.buffer.bytes", -1);
@@ -55,6 +66,13 @@ final class KafkaDriver implements Client {
         this.isGateway = isGateway;
         this.bootstrap = bootstrap;
         this.admin = Admin.create(settings(Map.of()));
+    }
+
+    /** Returns the given settings if the load is tuned, and otherwise only the address. */
+    private Map<String, Object> settings(Load load, Map<String, Object> tuned) {
+        return load.tuning().isPresent()
+                ? settings(tuned)
+                : new HashMap<>(Map.of("bootstrap.servers", bootstrap));
     }
 
     private Map<String, Object> settings(Map<String, Object> more) {
@@ -116,11 +134,16 @@ final class KafkaDriver implements Client {
     }
 
     private KafkaProducer<byte[], byte[]> producer(Load load, Map<String, Object> more) {
-        Map<String, Object> all = settings(more);
-        all.put("batch.size", load.batchBytes());
-        all.put("linger.ms", load.lingerMs());
-        all.put("compression.type", load.zstd() ? "zstd" : "none");
-        all.put("buffer.memory", bufferBytes(load));
+        Map<String, Object> all = settings(load, TUNED_PRODUCER);
+        all.putAll(more);
+        load.tuning()
+                .ifPresent(
+                        tuning -> {
+                            all.put("batch.size", tuning.batchBytes());
+                            all.put("linger.ms", tuning.lingerMs());
+                            all.put("compression.type", tuning.zstd() ? "zstd" : "none");
+                            all.put("buffer.memory", (long) tuning.bufferBytes());
+                        });
         return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());
     }
 
@@ -212,14 +235,6 @@ final class KafkaDriver implements Client {
         }
     }
 
-    /**
-     * Returns a buffer with room for four batches of each partition, and at least the default. Each
-     * batch takes its whole size there, even if it holds only one record.
-     */
-    private static long bufferBytes(Load load) {
-        return Math.max(32 << 20, 4L * load.partitions() * load.batchBytes());
-    }
-
     @Override
     public Reader reader(String topic) {
         Polling reader = new Polling(settings(CONSUMER));
@@ -228,24 +243,28 @@ final class KafkaDriver implements Client {
     }
 
     @Override
-    public Reader groupReader(String group, String topic) {
-        return subscribed(group, topic, true);
+    public Reader groupReader(String group, String topic, Load load) {
+        return subscribed(group, topic, settings(load, TUNED_MEMBER));
     }
 
     @Override
     public Member member(String group, String topic) {
-        return subscribed(group, topic, false);
+        return withoutAutoCommit(group, topic);
     }
 
     @Override
     public Committer committer(String group, String topic) {
-        return subscribed(group, topic, false);
+        return withoutAutoCommit(group, topic);
     }
 
-    private Polling subscribed(String group, String topic, boolean autoCommit) {
+    private Polling withoutAutoCommit(String group, String topic) {
         Map<String, Object> settings = settings(CONSUMER);
+        settings.put("enable.auto.commit", false);
+        return subscribed(group, topic, settings);
+    }
+
+    private static Polling subscribed(String group, String topic, Map<String, Object> settings) {
         settings.put("group.id", group);
-        settings.put("enable.auto.commit", autoCommit);
         Polling member = new Polling(settings);
         member.consumer.subscribe(List.of(topic));
         return member;

@@ -28,14 +28,15 @@ final class Latencies {
 
     /** Adds the percentiles since the last call to {@code figures}, and returns the count. */
     long takeAcknowledgements(Map<Figure, Double> figures) {
-        return take(figures, Figure.ACK_P50, Figure.ACK_P99, Figure.ACK_P999);
+        return take(figures, Figure.ACK_P50, Figure.ACK_P99).getTotalCount();
     }
 
     void takeEndToEnd(Map<Figure, Double> figures) {
-        take(figures, Figure.END_TO_END_P50, Figure.END_TO_END_P99, Figure.END_TO_END_P999);
+        Histogram taken = take(figures, Figure.END_TO_END_P50, Figure.END_TO_END_P99);
+        figures.put(Figure.END_TO_END_P999, taken.getValueAtPercentile(99.9) / 1e6);
     }
 
-    private long take(Map<Figure, Double> figures, Figure p50, Figure p99, Figure p999) {
+    private Histogram take(Map<Figure, Double> figures, Figure p50, Figure p99) {
         if (failure != null) {
             throw new IllegalStateException(
                     "an operation failed, so the figures are void", failure);
@@ -43,7 +44,6 @@ final class Latencies {
         Histogram taken = nanos.getIntervalHistogram();
         figures.put(p50, taken.getValueAtPercentile(50) / 1e6);
         figures.put(p99, taken.getValueAtPercentile(99) / 1e6);
-        figures.put(p999, taken.getValueAtPercentile(99.9) / 1e6);
-        return taken.getTotalCount();
+        return taken;
     }
 }

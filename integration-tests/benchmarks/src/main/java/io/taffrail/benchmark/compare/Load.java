@@ -2,34 +2,69 @@
 package io.taffrail.benchmark.compare;
 
 import java.nio.ByteBuffer;
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 
 /**
- * Settings of a topic and of its producer. Producers are idempotent and use acks=all.
+ * Settings of a topic and of its clients. Producers are idempotent and use acks=all.
  *
  * @param fsync whether Taffrail forces records to disk before it acknowledges them. Kafka never
  *     does
+ * @param tuning empty if the clients keep all their defaults
  */
-record Load(
-        int recordBytes,
-        int batchBytes,
-        int lingerMs,
-        int partitions,
-        boolean fsync,
-        boolean zstd) {
-    static final Load BULK = new Load(1000, 256 << 10, 5, 1, false, false);
-    static final Load SMALL_BATCHES = new Load(1000, 16 << 10, 5, 1, false, false);
-    static final Load SMALL_RECORDS = new Load(100, 256 << 10, 5, 1, false, false);
-    static final Load COMPRESSED = new Load(1000, 256 << 10, 5, 1, false, true);
-    static final Load PROMPT = new Load(1000, 16 << 10, 0, 1, true, false);
-    static final Load KEYED = new Load(1000, 128 << 10, 5, 100, true, false);
+record Load(int recordBytes, int partitions, boolean fsync, Optional<Tuning> tuning) {
+    /**
+     * Settings that the clients of both products get.
+     *
+     * @param bufferBytes memory of a producer. Kafka's takes {@code batchBytes} of it for each open
+     *     batch, so it needs room for several batches of each partition
+     */
+    record Tuning(int batchBytes, int lingerMs, int bufferBytes, boolean zstd) {}
+
+    static final Load BULK = plain(1000, 256 << 10, 5, false);
+    static final Load SMALL_BATCHES = plain(1000, 16 << 10, 5, false);
+    static final Load SMALL_RECORDS = plain(100, 256 << 10, 5, false);
+    static final Load COMPRESSED = plain(1000, 256 << 10, 5, true);
+    static final Load PROMPT = plain(1000, 16 << 10, 0, false).withFsync();
+    static final Load TUNED_100 = tuned(100, new Tuning(128 << 10, 50, 64 << 20, false));
+    static final Load TUNED_1000 = tuned(1_000, new Tuning(32 << 10, 200, 128 << 20, false));
+
+    private static final int VALUES_BYTES = 512 << 10;
+
+    /** Returns a load for one partition without fsync. */
+    static Load plain(int recordBytes, int batchBytes, int lingerMs, boolean zstd) {
+        return new Load(
+                recordBytes,
+                1,
+                false,
+                Optional.of(new Tuning(batchBytes, lingerMs, 32 << 20, zstd)));
+    }
+
+    static Load defaults(int partitions) {
+        return new Load(1000, partitions, true, Optional.empty());
+    }
+
+    private static Load tuned(int partitions, Tuning tuning) {
+        return new Load(1000, partitions, true, Optional.of(tuning));
+    }
 
     Load withFsync() {
-        return new Load(recordBytes, batchBytes, lingerMs, partitions, true, zstd);
+        return new Load(recordBytes, partitions, true, tuning);
     }
 
     Load withPartitions(int count) {
-        return new Load(recordBytes, batchBytes, lingerMs, count, fsync, zstd);
+        return new Load(recordBytes, count, fsync, tuning);
+    }
+
+    /** Returns the size and the rate of records that have just been moved. Only values count. */
+    Map<Figure, Double> moved(long records, long startNanos) {
+        double megabytes = records * recordBytes / 1e6;
+        Map<Figure, Double> figures = new EnumMap<>(Figure.class);
+        figures.put(Figure.MEGABYTES, megabytes);
+        figures.put(Figure.MB_PER_S, megabytes * 1e9 / (System.nanoTime() - startNanos));
+        return figures;
     }
 
     /** Returns the key of the record with this number. */
@@ -40,7 +75,7 @@ record Load(
     /** Returns more different values than a batch holds. Compression halves them. */
     byte[][] values() {
         Random random = new Random(1);
-        byte[][] values = new byte[2 * batchBytes / recordBytes][recordBytes];
+        byte[][] values = new byte[VALUES_BYTES / recordBytes][recordBytes];
         for (byte[] value : values) {
             for (int i = 0; i < value.length; i++) {
                 value[i] = (byte) ('a' + random.nextInt(16));

@@ -31,7 +31,7 @@ enum Product {
 
         @Override
         String settings() {
-            return "Taffrail: bin/taffrail server after bin/taffrail-train, with %s; flush=os unless a workload says fsync"
+            return "Taffrail: bin/taffrail server after bin/taffrail-train, with %s"
                     .formatted(
                             (HEAP + " " + System.getenv().getOrDefault("TAFFRAIL_JAVA_OPTS", ""))
                                     .strip());
@@ -58,7 +58,7 @@ enum Product {
         }
     },
 
-    /** Nodes of another build, with the client of this one. */
+    /** Nodes of another build. */
     OTHER_BUILD("other build") {
         @Override
         Client connect(String bootstrap) {
@@ -72,7 +72,7 @@ enum Product {
 
         @Override
         String settings() {
-            return "Other build: %s, with this build's client and no delay of fsync"
+            return "Other build: %s, with no delay of fsync"
                     .formatted(System.getProperty(OTHER_LAUNCHER));
         }
     },
@@ -117,12 +117,14 @@ enum Product {
 
         @Override
         String settings() {
-            return "Kafka (%s): %s; %s; clients %s; consumers %s; transactions %s; producers have room for four batches of each partition"
+            return "Kafka (%s): %s; %s; unless a row has default clients: all clients %s, producers %s, readers of keyed records %s, other consumers %s, transactions %s"
                     .formatted(
                             Path.of(System.getProperty(KAFKA_JARS)).getFileName(),
                             String.join(" ", KAFKA_JVM),
                             String.join(", ", KAFKA_SETTINGS),
                             new TreeMap<>(KafkaDriver.SOCKETS),
+                            KafkaDriver.TUNED_PRODUCER,
+                            new TreeMap<>(KafkaDriver.TUNED_MEMBER),
                             new TreeMap<>(KafkaDriver.CONSUMER),
                             new TreeMap<>(KafkaDriver.TRANSACTIONS));
         }

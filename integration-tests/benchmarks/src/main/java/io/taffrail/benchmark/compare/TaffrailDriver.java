@@ -100,10 +100,15 @@ final class TaffrailDriver implements Client {
     }
 
     private static ProducerSettings sending(Load load) {
+        return load.tuning().map(TaffrailDriver::tuned).orElseGet(ProducerSettings::defaults);
+    }
+
+    private static ProducerSettings tuned(Load.Tuning tuning) {
         return ProducerSettings.defaults()
-                .withBatchBytes(load.batchBytes())
-                .withLinger(Duration.ofMillis(load.lingerMs()))
-                .withCompression(load.zstd() ? Compression.ZSTD : Compression.NONE);
+                .withBatchBytes(tuning.batchBytes())
+                .withLinger(Duration.ofMillis(tuning.lingerMs()))
+                .withMaxBufferedBytes(tuning.bufferBytes())
+                .withCompression(tuning.zstd() ? Compression.ZSTD : Compression.NONE);
     }
 
     @Override
@@ -205,8 +210,16 @@ final class TaffrailDriver implements Client {
     }
 
     @Override
-    public Reader groupReader(String group, String topic) {
-        return member(group, topic, GroupConsumerSettings.defaults());
+    public Reader groupReader(String group, String topic, Load load) {
+        GroupConsumerSettings settings = GroupConsumerSettings.defaults();
+        if (load.tuning().isPresent()) {
+            settings =
+                    settings.withReading(
+                            settings.reading()
+                                    .withMaxBufferedBytes(FETCH_BYTES)
+                                    .withMaxPollRecords(TUNED_POLL_RECORDS));
+        }
+        return member(group, topic, settings);
     }
 
     @Override

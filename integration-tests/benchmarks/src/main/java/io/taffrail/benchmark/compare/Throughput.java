@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.compare;
 
-import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 
-/** Workloads that write or read as fast as they can. */
+/** Workloads that only write or only read, as fast as they can. */
 final class Throughput {
-    private static final Duration ROUND = Duration.ofSeconds(1);
-
-    /** Limit of a round. Its topic is deleted afterwards, so that the page cache holds all data. */
-    private static final long ROUND_BYTES = 800_000_000;
-
-    private static final int STORED_BYTES = 400_000_000;
+    static final int STORED_BYTES = 400_000_000;
 
     /** One of so many records is timed. */
     private static final int SAMPLE = 16;
@@ -24,62 +22,37 @@ final class Throughput {
     private final byte[][] values;
     private final Latencies latencies = new Latencies();
 
-    private record Round(long records, Usage usage) {}
-
     Throughput(Bench bench, Load load) {
         this.bench = bench;
         this.load = load;
         this.values = load.values();
     }
 
-    /** Produces for a time, without a warm-up. */
+    Trial produce() throws Exception {
+        Client.Writer writer = bench.writer(bench.topic(load), load);
+        return Trial.of(length -> write(writer, Long.MAX_VALUE, length), writer::close);
+    }
+
+    /** Produces for a time. Each second has a new topic, so that the page cache holds all data. */
     Map<Figure, Double> produceFor(Duration time) throws Exception {
+        double megabytes = 0;
+        double seconds = 0;
         long endNanos = System.nanoTime() + time.toNanos();
-        Round all = toNewTopic();
         while (System.nanoTime() < endNanos) {
-            Round next = toNewTopic();
-            all = new Round(all.records + next.records, all.usage.plus(next.usage));
+            try (Trial trial = produce()) {
+                Map<Figure, Double> round = trial.round(Duration.ofSeconds(1));
+                megabytes += round.get(Figure.MEGABYTES);
+                seconds += round.get(Figure.MEGABYTES) / round.get(Figure.MB_PER_S);
+            }
+            bench.deleteTopics();
         }
-        return figures(all);
+        return Map.of(Figure.MB_PER_S, megabytes / seconds);
     }
 
-    Map<Figure, Double> produce() throws Exception {
-        if (load.partitions() == 1) {
-            return Rounds.steady(Figure.MB_PER_S, () -> figures(toNewTopic()));
-        }
-        try (Client.Writer writer = bench.writer(bench.topic(load), load)) { // takes seconds
-            return Rounds.steady(Figure.MB_PER_S, () -> figures(write(writer, ROUND_BYTES, ROUND)));
-        }
-    }
-
-    /**
-     * Like {@link #produce}, for a load whose one sending thread competes with the JIT compilers.
-     */
-    Map<Figure, Double> produceWarm() throws Exception {
-        bench.warmUp(() -> figures(toNewTopic()));
-        return produce();
-    }
-
-    private Map<Figure, Double> figures(Round round) throws IOException {
-        Map<Figure, Double> figures = round.usage.per(round.records, load);
-        latencies.takeAcknowledgements(figures);
-        figures.put(Figure.RSS_MB, bench.rssMb());
-        return figures;
-    }
-
-    private Round toNewTopic() throws Exception {
-        String topic = bench.topic(load);
-        try (Client.Writer writer = bench.writer(topic, load)) {
-            return write(writer, ROUND_BYTES, ROUND);
-        } finally {
-            bench.client().deleteTopic(topic);
-        }
-    }
-
-    private Round write(Client.Writer writer, long maxBytes, Duration atMost) {
-        Usage before = bench.usage();
-        long nowNanos = System.nanoTime();
-        long endNanos = nowNanos + atMost.toNanos();
+    private Map<Figure, Double> write(Client.Writer writer, long maxBytes, Duration atMost) {
+        long startNanos = System.nanoTime();
+        long nowNanos = startNanos;
+        long endNanos = startNanos + atMost.toNanos();
         int records = 0;
         while (nowNanos < endNanos && records < maxBytes / load.recordBytes()) {
             for (int i = 0; i < SAMPLE; i++, records++) {
@@ -91,50 +64,46 @@ final class Throughput {
             nowNanos = System.nanoTime();
         }
         writer.flush();
-        return new Round(records, bench.usage().minus(before));
+        Map<Figure, Double> figures = load.moved(records, startNanos);
+        latencies.takeAcknowledgements(figures);
+        return figures;
     }
 
-    /** Topic with records to read. */
-    record Stored(String topic, long records) {}
-
-    /** Creates a topic of which so many readers together read 400 MB. */
-    Stored store(int readers) throws Exception {
+    /** Creates a topic with at least so many bytes, and returns its name. */
+    String store(int bytes) throws Exception {
         String topic = bench.topic(load);
         try (Client.Writer writer = bench.writer(topic, load)) {
-            return new Stored(
-                    topic, write(writer, STORED_BYTES / readers, Duration.ofMinutes(1)).records);
+            write(writer, bytes, Duration.ofDays(1));
         }
+        return topic;
     }
 
-    Map<Figure, Double> consume(int readers) throws Exception {
-        Stored stored = store(readers);
-        try {
-            bench.warmUp(() -> consume(stored, readers));
-            return Rounds.steady(Figure.MB_PER_S, () -> consume(stored, readers));
-        } finally {
-            bench.client().deleteTopic(stored.topic);
-        }
+    /** Lets new readers read a topic in each round, {@link #STORED_BYTES} in all. */
+    Trial consume(int count) throws Exception {
+        String topic = store(STORED_BYTES / count);
+        ExecutorService threads =
+                Executors.newFixedThreadPool(count); // Counts misses ended threads
+        return Trial.of(length -> readOnce(topic, count, threads), threads::shutdown);
     }
 
-    private Map<Figure, Double> consume(Stored stored, int count) {
-        List<Client.Reader> readers = new ArrayList<>();
-        Usage before = bench.usage();
-        try (Background threads = new Background()) {
-            for (int i = 0; i < count; i++) {
-                Client.Reader reader = bench.client().reader(stored.topic);
-                readers.add(reader);
-                threads.run(() -> readAll(reader, stored));
-            }
+    private Map<Figure, Double> readOnce(String topic, int count, ExecutorService threads)
+            throws Exception {
+        long startNanos = System.nanoTime();
+        Callable<Client.Reader> task = () -> read(topic, STORED_BYTES / count);
+        List<Future<Client.Reader>> readers = threads.invokeAll(Collections.nCopies(count, task));
+        Map<Figure, Double> figures = load.moved(STORED_BYTES / load.recordBytes(), startNanos);
+        for (Future<Client.Reader> reader : readers) {
+            reader.get().close();
         }
-        Usage used = bench.usage().minus(before);
-        readers.forEach(Client.Reader::close);
-        return used.per(count * stored.records, load);
+        return figures;
     }
 
-    private void readAll(Client.Reader reader, Stored stored) {
+    private Client.Reader read(String topic, int wantedBytes) {
+        Client.Reader reader = bench.client().reader(topic);
         long[] bytes = {0};
-        while (bytes[0] < stored.records * load.recordBytes()) {
+        while (bytes[0] < wantedBytes) {
             reader.poll((value, partition) -> bytes[0] += value.length);
         }
+        return reader;
     }
 }

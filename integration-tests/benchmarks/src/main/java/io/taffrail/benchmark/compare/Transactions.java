@@ -2,7 +2,6 @@
 package io.taffrail.benchmark.compare;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -14,12 +13,12 @@ import java.util.stream.IntStream;
 /** Workloads of transactions. Taffrail always forces records to disk here. */
 public final class Transactions {
     private static final int PARTITIONS = 3;
-    private static final Load SMALL = new Load(100, 16 << 10, 0, PARTITIONS, true, false);
+    private static final Load SMALL =
+            Load.plain(100, 16 << 10, 0, false).withFsync().withPartitions(PARTITIONS);
     private static final Load LARGE = Load.BULK.withFsync().withPartitions(PARTITIONS);
     private static final int INPUTS = 1_000_000;
     private static final Duration ROUND = Duration.ofSeconds(2);
     private static final Duration BETWEEN_COMMITS = Duration.ofMillis(100);
-    private static final int LARGE_ROUNDS = 7;
 
     /** Time without a record after which a reader counts as waiting for a transaction. */
     private static final Duration STALL = Duration.ofMillis(500);
@@ -28,6 +27,7 @@ public final class Transactions {
     private static final int OPEN_BYTES = 100_000;
 
     private final Bench bench;
+    private int largeRounds;
 
     Transactions(Bench bench) {
         this.bench = bench;
@@ -65,14 +65,11 @@ public final class Transactions {
     /**
      * Lets one member turn each input into a record for every partition. It waits for each commit.
      */
-    Map<Figure, Double> small() throws Exception {
-        try (Client.Transformer member =
+    Trial small() throws Exception {
+        Client.Transformer member =
                 bench.client()
-                        .transformer(bench.name(), topicWith(INPUTS), bench.topic(SMALL), SMALL)) {
-            Callable<Map<Figure, Double>> round = () -> transform(member);
-            bench.warmUp(round);
-            return Rounds.steady(Figure.COMMITS_PER_S, round);
-        }
+                        .transformer(bench.name(), topicWith(INPUTS), bench.topic(SMALL), SMALL);
+        return Trial.of(length -> transform(member), member::close);
     }
 
     private Map<Figure, Double> transform(Client.Transformer member) {
@@ -94,15 +91,9 @@ public final class Transactions {
     }
 
     /** Compares the top rates with and without transactions, within each round. */
-    Map<Figure, Double> large() throws Exception {
+    Trial large() {
         byte[][] values = LARGE.values();
-        bench.warmUp(() -> largeRound(values, 0));
-        // Not Rounds.steady, because a share does not rise with time.
-        List<Map<Figure, Double>> rounds = new ArrayList<>();
-        for (int round = 0; round < LARGE_ROUNDS; round++) {
-            rounds.add(largeRound(values, round));
-        }
-        return Rounds.medians(rounds);
+        return length -> largeRound(values, largeRounds++);
     }
 
     /** Runs the three ways of writing. Each round begins with another one. */
@@ -136,7 +127,7 @@ public final class Transactions {
                     () -> {},
                     writer::flush);
         } finally {
-            bench.client().deleteTopic(topic);
+            bench.deleteTopics();
         }
     }
 
@@ -154,7 +145,7 @@ public final class Transactions {
                     () -> commit.accept(writer),
                     writer::commit);
         } finally {
-            bench.client().deleteTopic(topic);
+            bench.deleteTopics();
         }
     }
 
@@ -179,9 +170,9 @@ public final class Transactions {
     }
 
     /** Kills a member whose transaction is open, and measures when a record behind it is read. */
-    Map<Figure, Double> writerKilled() throws Exception {
+    Trial writerKilled() throws Exception {
         String input = topicWith(1);
-        return Rounds.steady(Figure.TIME_MS, () -> killAWriter(input, bench.topic(Load.PROMPT)));
+        return length -> killAWriter(input, bench.topic(Load.PROMPT));
     }
 
     private Map<Figure, Double> killAWriter(String input, String output) throws Exception {

@@ -2,15 +2,16 @@
 package io.taffrail.benchmark.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
+import io.taffrail.benchmark.Samples;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,44 +20,100 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("tools")
 class CompareTest {
     @ParameterizedTest
-    @CsvSource({"1000, 39", "750, 38"})
-    void roundsGoOnWhileTheirFigureRises(long roundMs, double result) throws Exception {
-        Iterator<Double> rates =
-                List.of(10.0, 20.0, 19.0, 20.5, 40.0, 41.0, 38.0, 39.0, 37.0, 99.0).iterator();
-        AtomicLong nanos = new AtomicLong();
-        Callable<Map<Figure, Double>> round =
-                () -> {
-                    nanos.addAndGet(roundMs * 1_000_000);
-                    return Map.of(Figure.MB_PER_S, rates.next());
-                };
+    @CsvSource({"1, 7, ABBAABBA", "3, 0, ABBAAB"})
+    void sidesTakeTurnsUntilPairsAndTimeAreReached(int pairs, int nanos, String expected)
+            throws IOException {
+        StringBuilder order = new StringBuilder();
 
-        assertThat(Rounds.steady(Figure.MB_PER_S, round, nanos::get))
-                .containsEntry(Figure.MB_PER_S, result);
+        Turns.take(
+                2,
+                pairs,
+                Duration.ofNanos(nanos),
+                order::length,
+                side -> {
+                    order.append("AB".charAt(side));
+                    return Map.of();
+                });
+
+        assertThat(order).hasToString(expected);
     }
 
     @Test
-    void fsyncIsComparedWithKafkaWithoutItPairByPair() throws IOException {
-        Results results = new Results();
-        DoubleStream.of(100, 600, 300)
-                .forEach(
-                        rate ->
-                                results.add(
-                                        Product.TAFFRAIL,
-                                        Workload.RF3_FSYNC,
-                                        Figure.MB_PER_S,
-                                        rate));
-        DoubleStream.of(50, 150, 200)
-                .forEach(rate -> results.add(Product.KAFKA, Workload.RF3, Figure.MB_PER_S, rate));
-        Report report =
-                new Report(
-                        Product.KAFKA,
-                        List.of("a machine"),
-                        results.rows(Product.TAFFRAIL, Product.KAFKA));
+    void roundThatTheRestingSideDisturbedIsRepeatedOnce() throws IOException {
+        Iterator<Double> resting = List.of(30.0, 20.0, 1.0).iterator();
 
-        assertThat(report.table())
-                .contains("| RF 3, produce, fsync | MB/s | 300 | 150 | 2 | 1.5 to 4 |");
-        assertThat(new ObjectMapper().readTree(report.json()).at("/figures/0/ratios").toString())
-                .isEqualTo("[2.0,4.0,1.5]");
-        assertThat(report.chart()).contains("width='440'", "width='220'");
+        var rounds =
+                Turns.take(
+                        2,
+                        1,
+                        Duration.ZERO,
+                        () -> 0,
+                        side -> Map.of(Figure.RESTING_PERCENT, resting.next()));
+
+        assertThat(rounds)
+                .containsExactly(
+                        rounds(Figure.RESTING_PERCENT, 20), rounds(Figure.RESTING_PERCENT, 1));
+    }
+
+    @Test
+    void ratioIsTheMedianOfThePairs() {
+        Row row =
+                new Row(
+                        "name",
+                        "title",
+                        List.of("A", "B"),
+                        List.of(
+                                rounds(Figure.MB_PER_S, 100, 600, 300, 450, 30),
+                                rounds(Figure.MB_PER_S, 50, 150, 200, 150, 10)));
+
+        assertThat(row.table()).contains("| MB/s | 300 | 150 | 3 | 1.5 to 4 | 5 |");
+    }
+
+    private static List<Map<Figure, Double>> rounds(Figure figure, double... values) {
+        return DoubleStream.of(values).mapToObj(value -> Map.of(figure, value)).toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4,,", "5, 1, 5", "8, 2, 7", "20, 6, 15", "100, 42, 59"})
+    void intervalHasTheRanksOfTheSignTest(int count, Double low, Double high) {
+        Samples ranks =
+                new Samples(IntStream.rangeClosed(1, count).asDoubleStream().boxed().toList());
+
+        assertThat(Interval.ofMedian(ranks).orElse(null))
+                .isEqualTo(low == null ? null : new Interval(low, high));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9, 100, true", "10, 75, false", "10, 74, true", "39, 0, true", "40, 0, false"})
+    void roundGetsLongerWhileTheReaderIsBehind(long elapsed, long read, boolean goesOn) {
+        assertThat(Flow.goesOn(elapsed, 10, 100, read)).isEqualTo(goesOn);
+    }
+
+    @Test
+    void ledgerFindsMissingRepeatedAndChangedRecords() {
+        Ledger ledger = new Ledger(Load.defaults(2));
+        byte[] first = ledger.next(0);
+        byte[] second = ledger.next(0);
+        byte[] changed = second.clone();
+        changed[999]++;
+
+        ledger.receive(first, 0);
+        assertThat(ledger.isBalanced()).isFalse();
+        assertThatIllegalStateException().isThrownBy(() -> ledger.receive(first, 0));
+        assertThatIllegalStateException().isThrownBy(() -> ledger.receive(changed, 0));
+        ledger.receive(second, 0);
+        assertThat(ledger.isBalanced()).isTrue();
+        ledger.next(0);
+        ledger.receive(first, 1);
+        assertThatIllegalStateException().isThrownBy(ledger::isBalanced);
+    }
+
+    @Test
+    void patternsChooseRowsByTheirWholeName() {
+        assertThat(Workloads.matching("*")).extracting(Workload::name).doesNotHaveDuplicates();
+        assertThat(Workloads.matching("default_100")).hasSize(1);
+        assertThat(Workloads.matching("tuned_*"))
+                .extracting(Workload::name)
+                .containsExactly("tuned_100", "tuned_1000");
     }
 }

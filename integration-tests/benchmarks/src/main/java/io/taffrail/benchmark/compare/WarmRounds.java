@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Rounds of one workload on nodes that stay up. Each method that the other side waits for returns
+ * only when this side has no work left. One thread calls this class.
+ */
+final class WarmRounds {
+    /** Share of the used processor time below which the JIT compilers count as finished. */
+    private static final double WARM_JIT_PERCENT = 7;
+
+    /** Priority of the compilers during the warm-up. Otherwise the load leaves them little time. */
+    private static final int COMPILER_NICE = -8;
+
+    /** Share of the machine's memory after which a side gets new topics. */
+    private static final double PAGE_CACHE_SHARE = 0.25;
+
+    private static final int QUIET_STEP_MS = 100;
+
+    /**
+     * Time that processors and disk may each work in a quiet step. Linux counts in ticks of 10 ms.
+     */
+    private static final int QUIET_WORK_MS = 25;
+
+    /** Quiet steps after which a deletion, which runs in the background, counts as finished. */
+    private static final int DELETION_STEPS = 7;
+
+    /** Factor that limits the wait for quiet steps, because some nodes are never quiet. */
+    private static final int MOST_TRIES = 25;
+
+    private final Bench bench;
+    private final Workload workload;
+    private final Duration length;
+    private Trial trial;
+    private double storedMb;
+
+    WarmRounds(Bench bench, Workload workload, Duration length) {
+        this.bench = bench;
+        this.workload = workload;
+        this.length = length;
+    }
+
+    void open() throws Exception {
+        trial = workload.setup().open(bench);
+        storedMb = 0;
+    }
+
+    /** Runs rounds until the compilers were nearly idle in two in a row, or the time is over. */
+    void warmUp(Duration limit) throws Exception {
+        long endNanos = System.nanoTime() + limit.toNanos();
+        compilers().renice(COMPILER_NICE);
+        int warmRounds = 0;
+        while (warmRounds < 2 && System.nanoTime() - endNanos < 0) {
+            renewIfFull();
+            warmRounds = run().get(Figure.JIT_PERCENT) < WARM_JIT_PERCENT ? warmRounds + 1 : 0;
+        }
+        compilers().renice(0);
+        settle(1);
+    }
+
+    /** Runs a round. Its costs include the work that it leaves behind. */
+    Map<Figure, Double> measure() throws Exception {
+        renewIfFull();
+        DiskWrites writesBefore = DiskWrites.to(bench.folder());
+        Usage before = bench.usage();
+        Map<Figure, Double> figures = run();
+        settle(1);
+        Usage used = bench.usage().minus(before);
+        DiskWrites writes = DiskWrites.to(bench.folder()).minus(writesBefore);
+        if (figures.containsKey(Figure.MEGABYTES)) {
+            double megabytes = figures.get(Figure.MEGABYTES);
+            double writesPerMb = writes.operations() / megabytes / bench.nodeCount();
+            figures.put(Figure.BROKER_CPU, 1_000 * used.brokers() / megabytes);
+            figures.put(Figure.CLIENT_CPU, 1_000 * used.client() / megabytes);
+            figures.put(Figure.DISK_WRITES_PER_MB, writesPerMb);
+            figures.put(Figure.DISK_WRITES, writesPerMb * figures.get(Figure.MB_PER_S));
+            figures.put(Figure.DISK_BYTES, writes.bytes() / 1e6 / megabytes / bench.nodeCount());
+            figures.put(Figure.RSS_MB, bench.rssMb());
+        }
+        return figures;
+    }
+
+    /** Runs a round for the {@link Counts}, if the workload moves records. */
+    Map<Figure, Double> count() throws Exception {
+        Map<Figure, Double> figures = new EnumMap<>(Figure.class);
+        if (storedMb == 0) {
+            return figures;
+        }
+        double forwardedBefore = bench.forwardedBytes().orElse(0);
+        Counts brokerCounts = new Counts(bench.servers());
+        Counts clientCounts = new Counts(List.of(ProcessHandle.current()));
+        brokerCounts.start();
+        clientCounts.start();
+        double megabytes = trial.round(length).get(Figure.MEGABYTES);
+        Counts.Result client = clientCounts.stop();
+        Counts.Result brokers = brokerCounts.stop();
+        brokers.systemCalls().ifPresent(calls -> figures.put(Figure.BROKER_CALLS, calls));
+        client.systemCalls().ifPresent(calls -> figures.put(Figure.CLIENT_CALLS, calls));
+        figures.put(Figure.BROKER_WAKE_UPS, (double) brokers.wakeUps());
+        figures.put(Figure.CLIENT_WAKE_UPS, (double) client.wakeUps());
+        figures.put(Figure.BROKER_ALLOCATED, brokers.allocatedBytes() / 1e6);
+        figures.put(Figure.CLIENT_ALLOCATED, client.allocatedBytes() / 1e6);
+        bench.forwardedBytes()
+                .ifPresent(bytes -> figures.put(Figure.FORWARDED, (bytes - forwardedBefore) / 1e6));
+        figures.replaceAll((figure, total) -> total / megabytes);
+        settle(1);
+        return figures;
+    }
+
+    void close() throws Exception {
+        trial.close();
+        bench.deleteTopics();
+        settle(DELETION_STEPS);
+    }
+
+    private void renewIfFull() throws Exception {
+        if (storedMb > PAGE_CACHE_SHARE * Memory.totalMb()) {
+            close();
+            open();
+            run(); // new clients allocate their buffers
+            settle(1);
+        }
+    }
+
+    private Map<Figure, Double> run() throws Exception {
+        Threads compilers = compilers();
+        Map<Path, Long> jitBefore = compilers.cpuNanos();
+        Usage before = bench.usage();
+        Map<Figure, Double> figures = new EnumMap<>(trial.round(length));
+        Usage used = bench.usage().minus(before);
+        double jitSeconds = Threads.increase(jitBefore, compilers.cpuNanos()) / 1e9;
+        figures.put(Figure.JIT_PERCENT, 100 * jitSeconds / (used.brokers() + used.client()));
+        storedMb += figures.getOrDefault(Figure.MEGABYTES, 0.0) * bench.nodeCount();
+        return figures;
+    }
+
+    private Threads compilers() throws IOException {
+        List<ProcessHandle> jvms = new ArrayList<>(bench.servers());
+        jvms.add(ProcessHandle.current());
+        return Threads.of(jvms).compilers();
+    }
+
+    /** Writes dirty pages back, and waits until processes and disk are quiet for some steps. */
+    private void settle(int steps) throws Exception {
+        DiskWrites.sync(bench.folder());
+        int quiet = 0;
+        for (int i = 0; i < steps * MOST_TRIES && quiet < steps; i++) {
+            Usage before = bench.usage();
+            DiskWrites diskBefore = DiskWrites.to(bench.folder());
+            TimeUnit.MILLISECONDS.sleep(QUIET_STEP_MS);
+            Usage used = bench.usage().minus(before);
+            long diskMs = DiskWrites.to(bench.folder()).minus(diskBefore).busyMs();
+            double cpuMs = 1_000 * (used.brokers() + used.client());
+            quiet = cpuMs < QUIET_WORK_MS && diskMs < QUIET_WORK_MS ? quiet + 1 : 0;
+        }
+    }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import io.taffrail.benchmark.compare.Workload.Cluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+
+/** Table of all workloads. */
+final class Workloads {
+    /** Start of the names of the rows that {@link LatencyChart} shows. */
+    static final String SWEEP = "sweep_";
+
+    /** Records a second that make 5 MB/s. */
+    private static final int STEADY_RATE = 5_000;
+
+    private final List<Workload> all = new ArrayList<>();
+
+    private Workloads() {}
+
+    /** Returns the workloads whose names match a pattern, in which * stands for any text. */
+    static List<Workload> matching(String pattern) {
+        Workloads table = new Workloads();
+        table.keyed("", "", Cluster.ONE);
+        table.keyed("rf3_", "RF 3, ", Cluster.THREE);
+        table.keyed("slow_", "slow fsync, ", Cluster.SLOW_ONE);
+        table.keyed("slow_rf3_", "slow fsync, RF 3, ", Cluster.SLOW_THREE);
+        table.onePartition("", "", Cluster.ONE);
+        table.onePartition("rf3_", "RF 3, ", Cluster.THREE);
+        table.oneNode();
+        table.newNodes();
+        table.groupsAndTransactions();
+        String regex = Pattern.quote(pattern).replace("*", "\\E.*\\Q");
+        return table.all.stream().filter(each -> each.name().matches(regex)).toList();
+    }
+
+    private void add(String name, String title, Cluster cluster, Workload.Setup setup) {
+        all.add(new Workload(name, title, cluster, setup));
+    }
+
+    private void keyed(String name, String title, Cluster cluster) {
+        for (int partitions : List.of(12, 100, 1_000)) {
+            add(
+                    name + "default_" + partitions,
+                    title + "default clients, " + partitions + " partitions, top rate",
+                    cluster,
+                    bench -> Flow.open(bench, Load.defaults(partitions), Flow.TOP_RATE));
+        }
+        for (Load load : List.of(Load.TUNED_100, Load.TUNED_1000)) {
+            add(
+                    name + "tuned_" + load.partitions(),
+                    "%s%d partitions, top rate, both with %s"
+                            .formatted(title, load.partitions(), load.tuning().orElseThrow()),
+                    cluster,
+                    bench -> Flow.open(bench, load, Flow.TOP_RATE));
+        }
+        add(
+                name + "steady",
+                title + "default clients, 100 partitions at 5 MB/s",
+                cluster,
+                Workloads::steady);
+    }
+
+    /**
+     * Has longer rounds, because the write-back after each adds disk writes for every partition.
+     */
+    private static Trial steady(Bench bench) throws Exception {
+        Flow flow = Flow.open(bench, Load.defaults(100), STEADY_RATE);
+        return Trial.of(length -> flow.round(length.multipliedBy(3)), flow::close);
+    }
+
+    private void onePartition(String name, String title, Cluster cluster) {
+        produce(name + "produce", title + "produce", cluster, Load.BULK);
+        produce(
+                name + "produce_16k",
+                title + "produce, 16 KB batches",
+                cluster,
+                Load.SMALL_BATCHES);
+        add(
+                name + "latency",
+                title + "tail at 1,000 records/s, no linger",
+                cluster,
+                bench -> Flow.open(bench, Load.PROMPT, 1_000));
+    }
+
+    private void produce(String name, String title, Cluster cluster, Load load) {
+        add(
+                name,
+                title + ", without fsync",
+                cluster,
+                bench -> new Throughput(bench, load).produce());
+        add(
+                name + "_fsync",
+                title,
+                cluster,
+                bench -> new Throughput(bench, load.withFsync()).produce());
+    }
+
+    private void oneNode() {
+        Cluster one = Cluster.ONE;
+        produce("produce_100b", "produce, 100-byte records", one, Load.SMALL_RECORDS);
+        produce("produce_zstd", "produce, zstd", one, Load.COMPRESSED);
+        add("consume", "consume", one, bench -> new Throughput(bench, Load.BULK).consume(1));
+        add(
+                "consume_100b",
+                "consume, 100-byte records",
+                one,
+                bench -> new Throughput(bench, Load.SMALL_RECORDS).consume(1));
+        add(
+                "consume_16_readers",
+                "consume, 16 readers",
+                one,
+                bench -> new Throughput(bench, Load.BULK).consume(16));
+        Workload.Setup tail = bench -> Flow.open(bench, Load.PROMPT, STEADY_RATE);
+        add("tail", "tail at 5 MB/s, no linger", one, tail);
+        add(
+                "catch_up",
+                "tail at 5 MB/s beside a reader that catches up",
+                one,
+                bench -> CatchUpReader.beside(bench, tail.open(bench)));
+        // The highest rate comes first, because it warms the processes fastest.
+        for (int rate : List.of(200, 150, 100, 75, 50, 25, 5)) {
+            add(
+                    SWEEP + rate,
+                    "default clients, 100 partitions, " + rate + " MB/s offered",
+                    one,
+                    bench -> Flow.open(bench, Load.defaults(100), rate * 1_000));
+        }
+    }
+
+    private void newNodes() {
+        Cluster one = Cluster.NEW_ONE;
+        add(
+                "start",
+                "start to first acknowledgement",
+                one,
+                bench -> length -> Map.of(Figure.TIME_MS, bench.startMs()));
+        Workload.Setup firstMinute =
+                bench ->
+                        length ->
+                                new Throughput(bench, Load.BULK).produceFor(Duration.ofMinutes(1));
+        add("first_minute", "produce, first minute, without fsync", one, firstMinute);
+        add(
+                "rf3_first_minute",
+                "RF 3, produce, first minute, without fsync",
+                Cluster.NEW_THREE,
+                firstMinute);
+        add(
+                "sustained",
+                "tuned_100 beyond the page cache",
+                one,
+                bench -> length -> sustained(bench));
+        for (int count : List.of(1_000, 10_000)) {
+            add(
+                    "idle_" + count,
+                    count + " idle partitions",
+                    one,
+                    bench -> length -> new ManyPartitions(bench, count).idle());
+            add(
+                    "restart_" + count,
+                    count + " partitions: create, stop, start",
+                    one,
+                    bench -> length -> new ManyPartitions(bench, count).restart());
+        }
+    }
+
+    /** Measures for a minute, after the node has written as much as the machine has memory. */
+    private static Map<Figure, Double> sustained(Bench bench) throws Exception {
+        try (Flow flow = Flow.open(bench, Load.TUNED_100, Flow.TOP_RATE)) {
+            double megabytes = 0;
+            while (megabytes < Memory.totalMb()) {
+                megabytes += flow.round(Duration.ofSeconds(5)).get(Figure.MEGABYTES);
+            }
+            return flow.round(Duration.ofMinutes(1));
+        }
+    }
+
+    private void groupsAndTransactions() {
+        Cluster three = Cluster.THREE;
+        add(
+                "group_start",
+                "first record of a new group",
+                three,
+                bench -> new Groups(bench).firstRecord());
+        add(
+                "group_join",
+                "a new member reads its half of 100 partitions",
+                three,
+                bench -> length -> new Groups(bench).memberJoins());
+        add(
+                "group_member_killed",
+                "member killed: another reads its partition",
+                three,
+                bench -> length -> new Groups(bench).memberKilled());
+        add(
+                "group_commits",
+                "1,000 members in 100 groups commit",
+                Cluster.NEW_THREE,
+                bench -> length -> new Groups(bench).commits());
+        add(
+                "group_coordinator_killed",
+                "coordinator killed: longest pause in commits",
+                Cluster.NEW_THREE,
+                bench -> length -> new Groups(bench).coordinatorKilled());
+        add(
+                "transaction_small",
+                "RF 3, transactions of 3 partitions and a position",
+                three,
+                bench -> new Transactions(bench).small());
+        add(
+                "transaction_large",
+                "RF 3, a commit every 100 ms",
+                three,
+                bench -> new Transactions(bench).large());
+        add(
+                "transaction_writer_killed",
+                "RF 3, writer killed: readers wait",
+                three,
+                bench -> new Transactions(bench).writerKilled());
+    }
+}
