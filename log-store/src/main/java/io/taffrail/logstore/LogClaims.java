@@ -32,9 +32,7 @@ final class LogClaims {
     private volatile long tombstoneHorizon;
     private volatile long compactedEndOffset;
 
-    // As they are in the file
-    private volatile long journalKey = Checkpoint.NO_JOURNAL_KEY;
-    private volatile long storedRecoveryPoint;
+    private volatile Checkpoint stored;
 
     LogClaims(
             SegmentContext context,
@@ -44,7 +42,7 @@ final class LogClaims {
         this.context = context;
         this.fsyncedEnd = fsyncedEnd;
         this.recoveryPoint = checkpoint.recoveryPoint();
-        this.storedRecoveryPoint = checkpoint.recoveryPoint();
+        this.stored = checkpoint;
         this.logStartOffset = checkpoint.logStartOffset();
         this.highWatermark =
                 Math.max(
@@ -72,13 +70,24 @@ final class LogClaims {
 
     /** Returns the key for this log's records in the journal, if it has one. */
     OptionalLong journalKey() {
-        long key = journalKey;
+        long key = stored.journalKey();
         return key == Checkpoint.NO_JOURNAL_KEY ? OptionalLong.empty() : OptionalLong.of(key);
     }
 
     /** Returns the offset below which a replay of the journal would change no segment. */
     long replayStartOffset() {
-        return journalKey == Checkpoint.NO_JOURNAL_KEY ? Long.MAX_VALUE : storedRecoveryPoint;
+        Checkpoint now = stored;
+        return now.dependsOnJournal() ? now.recoveryPoint() : Long.MAX_VALUE;
+    }
+
+    long storedRecoveryPoint() {
+        return stored.recoveryPoint();
+    }
+
+    /** Returns whether the checkpoint has all claims. */
+    boolean isStored() {
+        Checkpoint now = stored;
+        return now.equals(checkpoint(logStartOffset, now.journalKey()));
     }
 
     /** Sets the journal key durably. The log stays without one if there is no room for it. */
@@ -95,7 +104,7 @@ final class LogClaims {
      * was and the call may be repeated.
      */
     synchronized void raiseLogStart(long offset) throws IOException {
-        write(offset, journalKey);
+        write(offset, stored.journalKey());
         logStartOffset = offset;
     }
 
@@ -125,7 +134,7 @@ final class LogClaims {
      * Does not force that file, and skips the write if there is no room for it.
      */
     void noteFsyncedEnd(long offset) throws IOException {
-        ifThereIsRoom(() -> fsyncedEnd.write(offset));
+        ifThereIsRoom(() -> fsyncedEnd.raise(offset));
     }
 
     /**
@@ -134,8 +143,13 @@ final class LogClaims {
      * there is no room for it.
      */
     void noteHighWatermark(long storedEndOffset) throws IOException {
-        long stored = Math.min(highWatermark, storedEndOffset);
-        ifThereIsRoom(() -> fsyncedEnd.raiseHighWatermark(stored));
+        long noted = Math.min(highWatermark, storedEndOffset);
+        ifThereIsRoom(() -> fsyncedEnd.raiseHighWatermark(noted));
+    }
+
+    /** Forces {@code fsynced-end}, unless there is no file descriptor for that. */
+    void forceNotes() throws IOException {
+        ifThereIsRoom(fsyncedEnd::force);
     }
 
     private interface Note {
@@ -185,7 +199,9 @@ final class LogClaims {
     }
 
     private synchronized void write() throws IOException {
-        write(logStartOffset, journalKey);
+        if (!isStored()) {
+            write(logStartOffset, stored.journalKey());
+        }
     }
 
     /**
@@ -193,21 +209,24 @@ final class LogClaims {
      * in the file.
      */
     private synchronized void write(long newLogStart, long newJournalKey) throws IOException {
+        Checkpoint next = checkpoint(newLogStart, newJournalKey);
+        next.write(context.files(), context.directory());
+        stored = next;
+    }
+
+    private Checkpoint checkpoint(long newLogStart, long newJournalKey) {
         // Do not write a high watermark above the recovery point. The records between them may not
         // be on this disk, and after a power failure they would look like lost records.
         long forced = recoveryPoint;
         long committed = Math.min(highWatermark, forced);
-        new Checkpoint(
-                        context.partition(),
-                        forced,
-                        newLogStart,
-                        committed,
-                        tombstoneHorizon,
-                        compactedEndOffset,
-                        newJournalKey)
-                .write(context.files(), context.directory());
-        storedRecoveryPoint = forced;
-        journalKey = newJournalKey;
+        return new Checkpoint(
+                context.partition(),
+                forced,
+                newLogStart,
+                committed,
+                tombstoneHorizon,
+                compactedEndOffset,
+                newJournalKey);
     }
 
     /**

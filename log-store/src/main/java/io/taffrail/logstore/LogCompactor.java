@@ -85,6 +85,8 @@ public final class LogCompactor {
         private long tombstonesDropped;
         private long highestTombstoneDropped = -1;
         private long highestMarkerDropped = -1;
+        private long youngUntilMs = Long.MAX_VALUE;
+        private long heldOffset = Long.MAX_VALUE;
 
         private Pass(long nowMs, long generation, LongSupplier tombstoneEnd) {
             this.generation = generation;
@@ -149,12 +151,16 @@ public final class LogCompactor {
     }
 
     private void compact(Pass pass) throws IOException {
-        List<Segment> segments = log.compactableSegments();
+        CompactionNeed.Input input = log.compactionNeed().input();
+        List<Segment> segments = input.segments();
         if (!segments.isEmpty()) {
             pass.aborted = log.visibility(log.highWatermark()).aborted();
             noteLatestOffsets(segments, pass);
             if (rewriteAll(groups(segments, pass.mappedEndOffset), pass)) {
                 log.compactedTo(pass.mappedEndOffset, pass.generation);
+                log.compactionNeed()
+                        .completed(
+                                new CompactionNeed.Pass(input, pass.youngUntilMs, pass.heldOffset));
             }
         }
     }
@@ -349,8 +355,7 @@ public final class LogCompactor {
         if (isNeeded
                 || husk
                 || isUnseen(entry, at, pass)
-                || !isOld(entry, at, pass)
-                || offset >= pass.tombstoneEndOffset) {
+                || keepTombstone(offset, RecordBatchLayout.appendTimeMs(entry, at), pass)) {
             return true;
         }
         pass.highestMarkerDropped = offset;
@@ -358,9 +363,18 @@ public final class LogCompactor {
         return false;
     }
 
-    private boolean isOld(ByteBuffer entry, int at, Pass pass) {
-        return pass.nowMs - RecordBatchLayout.appendTimeMs(entry, at)
-                > log.config().deleteRetention().toMillis();
+    /** Returns whether a tombstone or marker must stay for now, and notes what it waits for. */
+    private boolean keepTombstone(long offset, long appendTimeMs, Pass pass) {
+        long youngUntilMs = Retention.after(appendTimeMs, log.config().deleteRetention());
+        if (pass.nowMs <= youngUntilMs) {
+            pass.youngUntilMs = Math.min(pass.youngUntilMs, youngUntilMs);
+            return true;
+        }
+        if (offset >= pass.tombstoneEndOffset) {
+            pass.heldOffset = Math.min(pass.heldOffset, offset);
+            return true;
+        }
+        return false;
     }
 
     private Optional<ByteBuffer> rewriteBatch(ByteBuffer entry, int at, boolean husk, Pass pass) {
@@ -370,13 +384,12 @@ public final class LogCompactor {
                         && pass.producers
                                 .lastOffset(producerId)
                                 .equals(OptionalLong.of(RecordBatchLayout.lastOffset(entry, at)));
-        boolean tombstonesOld = isOld(entry, at, pass);
+        long appendTimeMs = RecordBatchLayout.appendTimeMs(entry, at);
         boolean aborted = pass.aborted.contains(entry, at);
         return rewriter.rewrite(
                 entry,
                 at,
-                (record, offset) ->
-                        aborted ? drop(pass) : keep(record, offset, tombstonesOld, pass),
+                (record, offset) -> aborted ? drop(pass) : keep(record, offset, appendTimeMs, pass),
                 husk || lastOfProducer || isUnseen(entry, at, pass));
     }
 
@@ -389,14 +402,14 @@ public final class LogCompactor {
         return false;
     }
 
-    private boolean keep(RecordCursor record, long offset, boolean tombstonesOld, Pass pass) {
+    private boolean keep(RecordCursor record, long offset, long appendTimeMs, Pass pass) {
         if (!record.hasKey() || offset >= pass.mappedEndOffset) {
             return true;
         }
         if (offset < pass.latest.latestOffset(record.key())) {
             return drop(pass);
         }
-        if (record.hasValue() || !tombstonesOld || offset >= pass.tombstoneEndOffset) {
+        if (record.hasValue() || keepTombstone(offset, appendTimeMs, pass)) {
             return true;
         }
         pass.recordsDropped++;

@@ -30,6 +30,9 @@ final class LogGuard {
 
     /** Receives the outcome of changes. */
     interface Owner {
+        /** Called under the lock when a change has begun. */
+        void began();
+
         /** Called when a write or an fsync has failed. The log rejects all changes from then on. */
         void gaveUp(IOException cause);
 
@@ -143,6 +146,7 @@ final class LogGuard {
     private <T> T changeAndUnlock(Answer<T> change) throws IOException {
         try {
             changing.begin();
+            owner.began();
             requireOpen();
             return change.get();
         } catch (ResourceExhaustedException e) {
@@ -192,6 +196,7 @@ final class LogGuard {
         lock.lock();
         try {
             changing.begin();
+            owner.began();
             requireNotClosed();
             if (!repairs) {
                 requireNoRepair();
@@ -228,6 +233,10 @@ final class LogGuard {
      */
     Duration changeDuration() {
         return files.isWaiting() ? Duration.ZERO : changing.outstanding();
+    }
+
+    boolean isChanging() {
+        return changing.isRunning();
     }
 
     boolean isOpen() {

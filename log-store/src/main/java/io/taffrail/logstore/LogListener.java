@@ -6,12 +6,24 @@ import java.io.IOException;
 import java.time.Duration;
 
 /**
- * Receives events of a log. Methods run on the thread that noticed the event, without any lock of
- * the log, and must not block.
+ * Receives events of a log. Methods run on the thread that noticed the event, and must not block.
+ * Only {@link #used} and {@link #changed} may be called under a lock of the log.
  */
 public interface LogListener {
     /** Ignores all events. */
     LogListener NONE = new LogListener() {};
+
+    /**
+     * Called when a write or an fsync has begun, or a slice was opened. Until then, {@link
+     * PartitionLog#reportSlowIo} and {@link PartitionLog#revokeIdleSlices} have nothing to do.
+     */
+    default void used(PartitionLog log) {}
+
+    /**
+     * Called after the entries, offsets or settings have changed. Until then, the log needs only
+     * the maintenance that is due by time.
+     */
+    default void changed(PartitionLog log) {}
 
     /**
      * Called when this replica may acknowledge all records below {@code durableEndOffset}, by the

@@ -94,9 +94,10 @@ public final class PartitionLog implements AutoCloseable {
     private final LogWriter writer;
     private final AbortIndex aborts;
     private final KeptEntries kept;
+    private final LogCheckpoints checkpoints;
+    private final CompactionNeed compactionNeed = new CompactionNeed(this);
     private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
     private volatile boolean suspicionReported; // and still on disk
-    private long checkpointedEndOffset = -1; // log end offset at the last checkpoint
 
     /**
      * Opens the log in {@code directory} and recovers it, or creates an empty log there.
@@ -196,7 +197,7 @@ public final class PartitionLog implements AutoCloseable {
         this.aborts = new AbortIndex(this, writer);
         this.kept = new KeptEntries(this, names);
         this.downtime = Downtime.before(environment.clock().wallMs(), recovered.segments());
-        this.slices = new Slices(environment.clock(), this::findsDamage);
+        this.slices = new Slices(environment.clock(), this::findsDamage, this::reportUse);
         this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
         this.groupCommit =
@@ -224,6 +225,7 @@ public final class PartitionLog implements AutoCloseable {
                         recovered.report().damage(),
                         environment.clock(),
                         new ChangeOutcome());
+        this.checkpoints = new LogCheckpoints(guard, files, groupCommit, segments, claims, tail);
     }
 
     // State
@@ -260,6 +262,7 @@ public final class PartitionLog implements AutoCloseable {
             validator = new BatchValidator(changed.batchLimits());
             writer.reconfigure(changed);
         }
+        reportChange();
     }
 
     /** Returns what recovery found when the log was opened. */
@@ -273,6 +276,7 @@ public final class PartitionLog implements AutoCloseable {
      */
     public void suspicionReported() {
         suspicionReported = true;
+        reportChange();
     }
 
     private void clearReportedSuspicion() throws IOException {
@@ -480,6 +484,23 @@ public final class PartitionLog implements AutoCloseable {
         return downtime.leaveOut(clock.nowMs(age), age);
     }
 
+    /**
+     * Returns the time of the system clock before which {@link #rollIfTooOld}, {@link
+     * #expireProducers} and {@link #retain} have nothing to do, unless the log changes or the clock
+     * goes back. {@link Long#MAX_VALUE} means never.
+     *
+     * @param retains whether the caller calls {@link #retain}
+     */
+    public long nextExpiryMs(boolean retains) {
+        long dueMs =
+                Math.min(
+                        writer.producers().nextExpiryMs(),
+                        Retention.nextRollMs(config, segments.active()));
+        return retains
+                ? Math.min(dueMs, Retention.nextDeletionMs(config, segments.current()))
+                : dueMs;
+    }
+
     // Transactions
 
     /**
@@ -605,8 +626,9 @@ public final class PartitionLog implements AutoCloseable {
         }
         Duration took;
         forcing.begin();
+        reportUse();
         try {
-            claims.noteFsyncedEnd(groupCommit.durableEndOffset());
+            checkpoints.roundBegins();
             round.force();
             took = forcing.outstanding();
         } catch (TooManyOpenFilesException e) {
@@ -624,6 +646,7 @@ public final class PartitionLog implements AutoCloseable {
             joinJournal();
             copies.get().forced(round.active(), round.activeBytes());
         }
+        reportChange();
         return round.endOffset();
     }
 
@@ -634,12 +657,22 @@ public final class PartitionLog implements AutoCloseable {
                 && config.flush() == FlushPolicy.COMMIT
                 && journal.isRunning()) {
             forcing.begin();
+            reportUse();
             try {
                 claims.takeJournalKey(journal.newKey());
             } finally {
                 forcing.end();
             }
         }
+    }
+
+    private void reportUse() {
+        environment.listener().used(this);
+    }
+
+    private void reportChange() {
+        checkpoints.changed();
+        listener().changed(this);
     }
 
     private void reportDurableEnd() {
@@ -650,7 +683,7 @@ public final class PartitionLog implements AutoCloseable {
      * Returns no listener after closing, because it may belong to a successor of this log by then.
      */
     private LogListener listener() {
-        return fence.allows(FencedFiles.Access.WRITE) ? environment.listener() : LogListener.NONE;
+        return isClosed() ? LogListener.NONE : environment.listener();
     }
 
     private void postpone(LogSegments.Round round) throws IOException {
@@ -676,28 +709,23 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /**
-     * Writes a checkpoint of what is durable, so that the next opening has less to verify. If the
-     * log got no records since the last checkpoint, this also forces it, even with {@code
-     * flush=os}, and releases its files until it is used again. So an idle log holds no file
-     * descriptor. Blocks, but not for a file descriptor, because perhaps only the checkpoint of
-     * another log can release one.
+     * Stores how far the log is durable and committed. If the log got no records since the last
+     * checkpoint, this also forces it, even with {@code flush=os}, and releases its files until it
+     * is used again. So an idle log holds no file descriptor. Blocks, but not for a file
+     * descriptor, because perhaps only the checkpoint of another log can release one.
      */
     public void checkpoint() throws IOException {
-        tail.ifPresent(LogTail::dropOverwritten);
-        boolean quiet = logEndOffset() == checkpointedEndOffset;
-        if (quiet && groupCommit.durableEndOffset() < logEndOffset()) {
-            guard.requireOpen();
-            groupCommit.force(files::isWaiting);
-        }
-        guard.exclusivelyInUpkeep(
-                () -> {
-                    claims.raiseRecoveryPoint(groupCommit.durableEndOffset());
-                    if (quiet && groupCommit.durableEndOffset() == logEndOffset()) {
-                        segments.rest();
-                        claims.close();
-                    }
-                    checkpointedEndOffset = logEndOffset();
-                });
+        checkpoints.storeOrRest();
+    }
+
+    /** Returns the steps of {@link #checkpoint}, for callers that choose between them. */
+    public LogCheckpoints checkpoints() {
+        return checkpoints;
+    }
+
+    /** Returns whether a write or an fsync is running, or records wait for one. Takes no lock. */
+    public boolean waitsForDisk() {
+        return guard.isChanging() || forcing.isRunning() || durableEndOffset() < logEndOffset();
     }
 
     /**
@@ -838,9 +866,13 @@ public final class PartitionLog implements AutoCloseable {
      * it. Waits for a truncation, but for no other change.
      */
     public void advanceHighWatermark(long offset) {
+        long before = highWatermark();
         synchronized (shortening) {
             claims.raiseHighWatermark(Math.min(offset, logEndOffset()));
             writer.producers().transactions().committed(highWatermark());
+        }
+        if (highWatermark() != before) {
+            reportChange();
         }
     }
 
@@ -855,6 +887,7 @@ public final class PartitionLog implements AutoCloseable {
         }
         if (claims.hasUnnotedHighWatermark()) {
             changingInUpkeep(() -> claims.noteHighWatermark(durableEndOffset()));
+            reportChange(); // the file is open now, and the write may have to be repeated
         }
     }
 
@@ -979,6 +1012,7 @@ public final class PartitionLog implements AutoCloseable {
                         });
             } finally {
                 truncations.incrementAndGet();
+                reportChange();
             }
         }
     }
@@ -1064,6 +1098,11 @@ public final class PartitionLog implements AutoCloseable {
         }
     }
 
+    /** Returns the object that knows when a {@link LogCompactor} has work in this log. */
+    public CompactionNeed compactionNeed() {
+        return compactionNeed;
+    }
+
     // Methods for LogCompactor
 
     SegmentContext context() {
@@ -1134,7 +1173,9 @@ public final class PartitionLog implements AutoCloseable {
         return guard.changingInUpkeep(
                         () -> {
                             requireGeneration(generation);
-                            return segments.replace(originals, swap);
+                            Optional<Segment> replacement = segments.replace(originals, swap);
+                            reportChange();
+                            return replacement;
                         })
                 .isPresent();
     }
@@ -1148,6 +1189,11 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     // Closing
+
+    /** Returns whether the log was closed, abandoned or discarded. */
+    public boolean isClosed() {
+        return !fence.allows(FencedFiles.Access.WRITE);
+    }
 
     /**
      * Forces everything, writes the files that make the next opening quick, and closes the log.
@@ -1225,7 +1271,11 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     private <T> T changing(LogGuard.Answer<T> change) throws IOException {
-        return guard.changing(() -> forcingIfItRolls(change));
+        try {
+            return guard.changing(() -> forcingIfItRolls(change));
+        } finally {
+            reportChange();
+        }
     }
 
     /**
@@ -1233,13 +1283,20 @@ public final class PartitionLog implements AutoCloseable {
      * descriptor, because the same thread writes the checkpoints that release descriptors.
      */
     private void changingInUpkeep(LogGuard.Change change) throws IOException {
-        guard.changingInUpkeep(
-                () ->
-                        forcingIfItRolls(
-                                () -> {
-                                    change.run();
-                                    return null;
-                                }));
+        List<Segment> before = segments.current();
+        try {
+            guard.changingInUpkeep(
+                    () ->
+                            forcingIfItRolls(
+                                    () -> {
+                                        change.run();
+                                        return null;
+                                    }));
+        } finally {
+            if (!before.equals(segments.current())) {
+                reportChange();
+            }
+        }
     }
 
     private <T> T forcingIfItRolls(LogGuard.Answer<T> change) throws IOException {
@@ -1255,6 +1312,11 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     private final class ChangeOutcome implements LogGuard.Owner {
+        @Override
+        public void began() {
+            reportUse();
+        }
+
         @Override
         public void gaveUp(IOException cause) {
             copies.ifPresent(copied -> copied.fail(cause));

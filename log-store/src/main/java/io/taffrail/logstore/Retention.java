@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Rule for which segments retention deletes. A pure function. */
+/** Rules for which segments retention deletes, and when. Pure functions. */
 final class Retention {
     private Retention() {}
 
@@ -64,5 +64,37 @@ final class Retention {
             }
         }
         return false;
+    }
+
+    /** Returns the time before which {@link #newLogStart} deletes none of these segments. */
+    static long nextDeletionMs(LogConfig config, List<Segment> segments) {
+        if (!config.delete() || segments.get(0).isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        long laterBytes =
+                segments.stream().skip(1).mapToLong(segment -> segment.summary().logBytes()).sum();
+        if (laterBytes >= config.retentionBytes().orElse(Long.MAX_VALUE)) {
+            return Long.MIN_VALUE;
+        }
+        long oldestMs =
+                segments.stream()
+                        .filter(segment -> !segment.isEmpty())
+                        .mapToLong(segment -> segment.summary().maxAppendTimeMs())
+                        .min()
+                        .orElse(Long.MAX_VALUE);
+        return config.retentionAge().map(age -> after(oldestMs, age)).orElse(Long.MAX_VALUE);
+    }
+
+    /** Returns the time at which the active segment reaches {@code segment.ms}. */
+    static long nextRollMs(LogConfig config, Segment active) {
+        return active.isEmpty()
+                ? Long.MAX_VALUE
+                : after(active.summary().firstAppendTimeMs(), config.segmentAge());
+    }
+
+    /** Returns the sum, or {@link Long#MAX_VALUE} if it is larger. */
+    static long after(long timeMs, Duration age) {
+        long sumMs = timeMs + age.toMillis();
+        return sumMs < timeMs ? Long.MAX_VALUE : sumMs;
     }
 }

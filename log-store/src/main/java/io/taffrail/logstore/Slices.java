@@ -16,11 +16,13 @@ final class Slices {
 
     private final Clock clock;
     private final Verifier verifier;
+    private final Runnable onOpened;
     private final Set<LogSlice> open = ConcurrentHashMap.newKeySet();
 
-    Slices(Clock clock, Verifier verifier) {
+    Slices(Clock clock, Verifier verifier, Runnable onOpened) {
         this.clock = clock;
         this.verifier = verifier;
+        this.onOpened = onOpened;
     }
 
     boolean findsDamage(LogSlice slice) throws IOException {
@@ -29,6 +31,7 @@ final class Slices {
 
     void add(LogSlice slice) {
         open.add(slice);
+        onOpened.run();
     }
 
     void remove(LogSlice slice) {

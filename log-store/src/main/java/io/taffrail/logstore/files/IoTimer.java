@@ -26,6 +26,10 @@ public final class IoTimer {
         running = false;
     }
 
+    public boolean isRunning() {
+        return running;
+    }
+
     public Duration outstanding() {
         long began = beganNanos;
         return running ? Duration.ofNanos(Math.max(0, clock.nanoTime() - began)) : Duration.ZERO;

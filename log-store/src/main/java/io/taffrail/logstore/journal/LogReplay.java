@@ -126,9 +126,7 @@ final class LogReplay implements Closeable {
             return;
         }
         try (FsyncedEnd fsyncedEnd = FsyncedEnd.read(files, directory)) {
-            if (endOffset > fsyncedEnd.offset()) {
-                fsyncedEnd.write(endOffset);
-            }
+            fsyncedEnd.raise(endOffset);
         }
     }
 

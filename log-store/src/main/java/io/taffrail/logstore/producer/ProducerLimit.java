@@ -112,6 +112,18 @@ public final class ProducerLimit {
         return maxEarlierBatches() - earlierBatches.get();
     }
 
+    boolean lacksRoomForBatches() {
+        return freeEarlierBatches() < maxEarlierBatches() / 2;
+    }
+
+    /**
+     * Returns whether logs without changes should release earlier batches and aborted ranges too.
+     */
+    public boolean isScarce() {
+        return lacksRoomForBatches()
+                || openTransactions.get() + abortedTransactions.get() >= maxTransactions() / 2;
+    }
+
     void count(int moreProducers, int moreEarlierBatches) {
         // Most appends change neither, and must not contend for the counters.
         if (moreProducers != 0) {
@@ -208,11 +220,20 @@ public final class ProducerLimit {
                 (double) largest / maxOfOneLog(), (held + (double) largest / SHARE_OF_FREE) / max);
     }
 
+    /** Returns a value that {@link #producerUse} does not exceed, without a look at any log. */
+    public double producerUseAtMost() {
+        double all = producers();
+        return Math.max(all / maxOfOneLog(), (all + all / SHARE_OF_FREE) / max);
+    }
+
     /** Returns how near the fullest log is to refusing a transaction, which it does at 1. */
     public double transactionUse() {
         double use =
                 (double) charged(openTransactions.get(), abortedTransactions.get())
                         / maxTransactions();
+        if (use == 0) {
+            return 0;
+        }
         for (ProducerStates log : logs()) {
             int open = log.transactions().openCount();
             long charged = charged(open, log.transactions().aborted().size());

@@ -331,10 +331,18 @@ public final class ProducerStates {
         }
         abortedWriters.retainAll(byId.keySet());
         shrink();
-        forgetEarlierBatches(
-                state ->
-                        state.isIdle(nowMs)
-                                && limit.freeEarlierBatches() < limit.maxEarlierBatches() / 2);
+        forgetEarlierBatches(state -> state.isIdle(nowMs) && limit.lacksRoomForBatches());
+    }
+
+    /**
+     * Returns the time before which no producer expires, or {@link Long#MAX_VALUE} if there is
+     * none.
+     */
+    public synchronized long nextExpiryMs() {
+        return byId.values().stream()
+                .mapToLong(state -> state.lastAppendTimeMs() + EXPIRY.toMillis())
+                .min()
+                .orElse(Long.MAX_VALUE);
     }
 
     private void forgetEarlierBatches(Predicate<ProducerState> condition) {

@@ -56,6 +56,8 @@ public final class FsyncedEnd implements Closeable {
     private long number;
     private long offset;
     private long highWatermark;
+    private boolean unforced;
+    private boolean nameUnforced;
     private boolean torn; // a slot of the existing file is empty or damaged
 
     private FsyncedEnd(FileSystem files, Path path) {
@@ -70,7 +72,7 @@ public final class FsyncedEnd implements Closeable {
             end.readSlot(existing, 0);
             end.readSlot(existing, 1);
         } catch (NoSuchFileException e) {
-            // The log was never flushed.
+            end.nameUnforced = true; // the log was never flushed
         }
         return end;
     }
@@ -114,6 +116,25 @@ public final class FsyncedEnd implements Closeable {
         writeSlot(fsyncedEndOffset, highWatermark);
     }
 
+    /** Writes the end of a round of fsync if it has risen. Does not force the file. */
+    public synchronized void raise(long fsyncedEndOffset) throws IOException {
+        if (fsyncedEndOffset > offset) {
+            write(fsyncedEndOffset);
+        }
+    }
+
+    /** Makes durable what was written since the file was last closed. */
+    public synchronized void force() throws IOException {
+        if (file != null && unforced) {
+            file.force();
+            if (nameUnforced) {
+                files.syncDirectory(path.toAbsolutePath().getParent());
+                nameUnforced = false;
+            }
+            unforced = false;
+        }
+    }
+
     /** Writes the high watermark if it has risen. Does not force the file. */
     public synchronized void raiseHighWatermark(long newHighWatermark) throws IOException {
         if (newHighWatermark > highWatermark) {
@@ -125,6 +146,7 @@ public final class FsyncedEnd implements Closeable {
         if (file == null) {
             file = files.open(path, OpenMode.CREATE);
         }
+        unforced = true;
         number++;
         offset = fsyncedEndOffset;
         highWatermark = newHighWatermark;
