@@ -39,6 +39,9 @@ final class ClusterUpkeep {
      */
     private record Alive(long brokerEpoch, long since) {}
 
+    /** Input of a search for misplaced leaders. */
+    private record Search(MetadataVersion version, List<Integer> settledBrokers) {}
+
     private final Proposer proposer;
     private final ReplicaAdmission admission;
     private final SortedMap<Integer, Alive> alive = new TreeMap<>();
@@ -46,6 +49,7 @@ final class ClusterUpkeep {
     private volatile String lastRefusal = "";
     private long nextLook;
     private long nextBalance;
+    private Optional<Search> foundNothing = Optional.empty();
 
     ClusterUpkeep(Proposer proposer, ReplicaAdmission admission) {
         this.proposer = proposer;
@@ -130,6 +134,14 @@ final class ClusterUpkeep {
     }
 
     private List<Command> handBacks(ControllerState state, long now) {
+        Optional<Search> search =
+                Optional.of(
+                        new Search(
+                                state.image().version(),
+                                alive.keySet().stream().filter(id -> isSettled(id, now)).toList()));
+        if (search.equals(foundNothing)) {
+            return List.of();
+        }
         List<Command> commands = new ArrayList<>();
         MisplacedLeaders.find(state, id -> isSettled(id, now), LEADERS_AT_ONCE)
                 .forEach(
@@ -137,6 +149,7 @@ final class ClusterUpkeep {
                                 commands.add(
                                         new Command.ElectLeaders(
                                                 false, partitions, OptionalInt.of(leader))));
+        foundNothing = commands.isEmpty() ? search : Optional.empty();
         return commands;
     }
 
