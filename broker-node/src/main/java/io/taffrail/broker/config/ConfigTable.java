@@ -223,8 +223,7 @@ final class ConfigTable {
             interval(
                     "checkpoint.interval.ms",
                     30_000,
-                    "Time between writes of recovery points. After a crash, the next start"
-                            + " verifies each segment that is active or ends above them.");
+                    "Time between two checkpoints of a log that is in use. After a third of it without appends, a log is forced and releases its files.");
     static final ConfigKey<Duration> SCRUB_INTERVAL =
             interval(
                     "scrub.interval.ms",

@@ -97,15 +97,19 @@ public final class Broker implements AutoCloseable {
         return links.cluster().image();
     }
 
-    /** Returns the figures of the consumer groups that this broker coordinates. */
     double producerUse() {
         return held.producers().producerUse(setting.clock().wallMs());
+    }
+
+    double producerUseAtMost() {
+        return held.producers().producerUseAtMost();
     }
 
     double transactionUse() {
         return held.producers().transactionUse();
     }
 
+    /** Returns the figures of the consumer groups that this broker coordinates. */
     GroupFigures groupFigures() {
         return services.groupFigures();
     }

@@ -30,8 +30,17 @@ final class BudgetWatch {
      *
      * @param use returns the used part, without blocking. Refusals begin at 1
      */
-    synchronized void add(Budget budget, DoubleSupplier use) {
-        uses.put(budget, use);
+    void add(Budget budget, DoubleSupplier use) {
+        add(budget, use, () -> 1);
+    }
+
+    /**
+     * Begins to watch a budget whose use takes long to compute.
+     *
+     * @param atMost returns quickly a value that the use does not exceed
+     */
+    synchronized void add(Budget budget, DoubleSupplier use, DoubleSupplier atMost) {
+        uses.put(budget, () -> atMost.getAsDouble() < CALM_AT ? 0 : use.getAsDouble());
         Gauge.builder("taffrail.budget.used.ratio", use::getAsDouble)
                 .description("Used part of a limit that all clients share. Refusals begin at 1")
                 .tag("budget", budget.label())

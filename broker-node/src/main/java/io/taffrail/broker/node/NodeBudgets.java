@@ -5,6 +5,7 @@ import io.taffrail.broker.coordinator.GroupFigures;
 import io.taffrail.controller.placement.ReplicaCensus;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.ReplicaLimits;
 import java.util.function.Supplier;
 
@@ -14,9 +15,10 @@ final class NodeBudgets {
 
     static void addOfCluster(
             BudgetWatch watch, Supplier<MetadataImage> image, ReplicaLimits limits) {
+        ReplicaCount replicas = new ReplicaCount();
         watch.add(
                 Budget.CLUSTER_REPLICAS,
-                () -> (double) new ReplicaCensus(image.get()).inCluster() / limits.cluster());
+                () -> (double) replicas.in(image.get()) / limits.cluster());
         watch.add(Budget.ACCESS_RULES, () -> useOf(image.get().access()));
     }
 
@@ -24,7 +26,7 @@ final class NodeBudgets {
         watch.add(
                 Budget.BROKER_REPLICAS,
                 () -> (double) broker.replicas().counts().all() / limits.broker());
-        watch.add(Budget.PRODUCERS, broker::producerUse);
+        watch.add(Budget.PRODUCERS, broker::producerUse, broker::producerUseAtMost);
         watch.add(Budget.TRANSACTIONS, broker::transactionUse);
         GroupFigures groups = broker.groupFigures();
         watch.add(Budget.GROUPS, () -> groups.use().groups());
@@ -34,5 +36,19 @@ final class NodeBudgets {
 
     private static double useOf(AccessPolicy access) {
         return (double) (access.rules().size() + access.quotas().size()) / AccessPolicy.MAX_SIZE;
+    }
+
+    /** Number of replicas in the cluster, which is counted once for each image. Thread-safe. */
+    private static final class ReplicaCount {
+        private MetadataVersion counted = MetadataImage.EMPTY.version();
+        private int replicas;
+
+        synchronized int in(MetadataImage image) {
+            if (!image.version().equals(counted)) {
+                counted = image.version();
+                replicas = new ReplicaCensus(image).inCluster();
+            }
+            return replicas;
+        }
     }
 }

@@ -29,6 +29,8 @@ final class LocalReplica implements LogListener {
     private final TopicPartition partition;
     private final ReplicaFaults faults;
     private final FlushObserver flushes;
+    private final UpkeepQueues.Member upkeep;
+    private final CheckpointPace checkpointPace = new CheckpointPace();
     private volatile PartitionLog log; // null until it is open, or if it cannot be opened
     private volatile LeaderReplica leader; // null while another broker leads
     private volatile FollowerReplica follower; // null unless another broker leads
@@ -44,11 +46,21 @@ final class LocalReplica implements LogListener {
             TopicPartition partition,
             PartitionEntry entry,
             ReplicaFaults faults,
-            FlushObserver flushes) {
+            FlushObserver flushes,
+            UpkeepQueues queues) {
         this.partition = partition;
         this.entry = entry;
         this.faults = faults;
         this.flushes = flushes;
+        this.upkeep = queues.join(this);
+    }
+
+    UpkeepQueues.Member upkeep() {
+        return upkeep;
+    }
+
+    CheckpointPace checkpointPace() {
+        return checkpointPace;
     }
 
     TopicPartition partition() {
@@ -89,12 +101,14 @@ final class LocalReplica implements LogListener {
         PartitionLog closing = log;
         unavailable = why;
         log = null;
+        upkeep.changed();
         closing.discard();
     }
 
     /** Sets the log that replaces a lost or damaged one. */
     void begunAnew(PartitionLog replacement) {
         log = replacement;
+        upkeep.changed();
         unavailable = null;
     }
 
@@ -103,6 +117,7 @@ final class LocalReplica implements LogListener {
      */
     void opened(PartitionLog opened) {
         log = opened;
+        upkeep.changed();
         unavailable = null;
         switch (opened.recoveryReport().outcome()) {
             case SUSPECT -> report(ReplicaFault.SUSPECT);
@@ -133,6 +148,7 @@ final class LocalReplica implements LogListener {
 
     void lead(LeaderReplica newLeader) {
         leader = newLeader;
+        upkeep.changed();
         if (log.recoveryReport().lostItsEnd()) {
             log.suspicionReported(); // its log defines the partition now
         }
@@ -190,6 +206,7 @@ final class LocalReplica implements LogListener {
     void report(ReplicaFault found) {
         reported = true;
         fault = found;
+        upkeep.changed();
         send(found);
     }
 
@@ -259,6 +276,16 @@ final class LocalReplica implements LogListener {
     }
 
     // Events of the log
+
+    @Override
+    public void used(PartitionLog from) {
+        upkeep.used();
+    }
+
+    @Override
+    public void changed(PartitionLog from) {
+        upkeep.changed();
+    }
 
     @Override
     public void durableEndAdvanced(PartitionLog from, long durableEndOffset) {

@@ -13,10 +13,16 @@ import java.util.stream.Stream;
 public final class ReplicaCounts {
     private final int brokerId;
     private final ReplicaMap replicas;
+    private final UpkeepQueue<LocalReplica> resized;
 
-    ReplicaCounts(int brokerId, ReplicaMap replicas) {
+    // Guarded by this
+    private final Map<LocalReplica, Long> countedBytes = new HashMap<>();
+    private long logBytes;
+
+    ReplicaCounts(int brokerId, ReplicaMap replicas, UpkeepQueue<LocalReplica> resized) {
         this.brokerId = brokerId;
         this.replicas = replicas;
+        this.resized = resized;
     }
 
     /** Returns the number of replicas on this broker. */
@@ -83,8 +89,22 @@ public final class ReplicaCounts {
     }
 
     /** Returns the size of all logs in bytes. */
-    public long logBytes() {
-        return logs().mapToLong(PartitionLog::sizeBytes).sum();
+    public synchronized long logBytes() {
+        resized.pass(
+                replica -> {
+                    forget(replica);
+                    long bytes = replica.log().map(PartitionLog::sizeBytes).orElse(0L);
+                    countedBytes.put(replica, bytes);
+                    logBytes += bytes;
+                    return UpkeepQueue.WHEN_WOKEN;
+                });
+        return logBytes;
+    }
+
+    /** Takes a replica out of {@link #logBytes}. */
+    synchronized void forget(LocalReplica replica) {
+        logBytes -= countedBytes.getOrDefault(replica, 0L);
+        countedBytes.remove(replica);
     }
 
     private Stream<PartitionLog> logs() {

@@ -92,6 +92,10 @@ public final class ReplicaLogs {
         return files;
     }
 
+    ProducerLimit producers() {
+        return producers;
+    }
+
     Clock clock() {
         return clock;
     }

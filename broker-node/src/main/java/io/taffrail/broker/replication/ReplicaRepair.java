@@ -55,12 +55,22 @@ final class ReplicaRepair {
      */
     boolean isPossible(LocalReplica replica) {
         PartitionEntry entry = replica.entry();
-        return (replica.fault() == ReplicaFault.CORRUPT || replica.fault() == ReplicaFault.LOST)
+        return hasLostBytes(replica)
                 && !replica.keepsFiles()
                 && entry.leader().isPresent()
                 && !entry.isr().contains(brokerId)
                 && !entry.elr().contains(brokerId)
                 && isBroken(replica);
+    }
+
+    /** Returns whether the replica has neither a fault to repair nor kept entries. Any thread. */
+    static boolean isOver(LocalReplica replica) {
+        return !hasLostBytes(replica)
+                && replica.log().map(log -> log.kept().isEmpty()).orElse(true);
+    }
+
+    private static boolean hasLostBytes(LocalReplica replica) {
+        return replica.fault() == ReplicaFault.CORRUPT || replica.fault() == ReplicaFault.LOST;
     }
 
     private static boolean isBroken(LocalReplica replica) {

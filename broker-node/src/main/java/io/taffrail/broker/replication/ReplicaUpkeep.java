@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import static io.taffrail.broker.replication.UpkeepQueue.AGAIN;
+import static io.taffrail.broker.replication.UpkeepQueue.WHEN_WOKEN;
+
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.logstore.segment.DamagedEntryException;
+import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +27,7 @@ import org.slf4j.LoggerFactory;
  * Regular maintenance of the logs: retention, compaction, checkpoints, and timeouts of waiting
  * requests. Quick tasks run on the timer's thread, and all others on the worker's. High watermarks
  * are stored on a third thread, so that this happens every second even during a long compaction.
+ * Each task visits only the replicas in its {@link UpkeepQueue}.
  */
 public final class ReplicaUpkeep implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaUpkeep.class);
@@ -44,19 +48,24 @@ public final class ReplicaUpkeep implements AutoCloseable {
      *
      * @param retention deletes by age and size, and rolls segments by age
      * @param compaction compacts each log with cleanup.policy=compact
-     * @param checkpoint writes recovery points, and continues repairs
+     * @param checkpoint stores the progress of logs ({@link CheckpointPace}), and continues repairs
      */
     public record Intervals(Duration retention, Duration compaction, Duration checkpoint) {}
 
     /** Task for one log. */
-    private interface Pass {
-        void run(LocalReplica replica, PartitionLog log) throws IOException;
+    private interface Visit {
+        /** Returns when the log is due again, as {@link UpkeepQueue#pass} expects. */
+        long run(LocalReplica replica, PartitionLog log) throws IOException;
     }
 
     private final Replicas replicas;
+    private final UpkeepQueues queues;
+    private final Clock clock;
+    private final Duration checkpointInterval;
     private final RetentionClock retentionClock;
     private final List<ScheduledFuture<?>> tasks;
     private volatile Runnable afterLeaders = () -> {};
+    private volatile boolean closed;
 
     // Replicas that a thread works on. While it hangs, the thread that replaces it skips them.
     private final Set<LocalReplica> inNotes = ConcurrentHashMap.newKeySet();
@@ -77,38 +86,55 @@ public final class ReplicaUpkeep implements AutoCloseable {
             ScheduledExecutorService notes,
             ScheduledExecutorService worker) {
         this.replicas = replicas;
+        this.queues = replicas.queues();
+        this.clock = replicas.logs().clock();
+        this.checkpointInterval = intervals.checkpoint();
         this.retentionClock = retentionClock;
         this.tasks =
                 List.of(
                         every(LEADERS_INTERVAL, timer, this::tickLeaders),
                         every(Duration.ofSeconds(1), timer, this::lookForTrouble),
-                        every(
+                        detached(
                                 HIGH_WATERMARK_INTERVAL,
                                 notes,
-                                detached(notes, inNotes, ReplicaUpkeep::note)),
-                        every(
-                                intervals.retention(),
-                                worker,
-                                detached(worker, inWork, this::retain)),
+                                () -> pass(queues.notes, inNotes, ReplicaUpkeep::note)),
+                        detached(intervals.retention(), worker, this::retainDue),
                         // Not detached, because each compaction needs much memory.
-                        every(intervals.compaction(), worker, () -> forEach(inWork, this::compact)),
-                        every(intervals.checkpoint(), worker, () -> queueCheckpoints(worker)));
+                        every(
+                                intervals.compaction(),
+                                worker,
+                                () -> pass(queues.compaction, inWork, this::compact)),
+                        detached(
+                                CheckpointPace.lookEvery(checkpointInterval),
+                                worker,
+                                () -> pass(queues.checkpoints, inWork, this::checkpoint)),
+                        detached(checkpointInterval, worker, replicas::tendRepairs));
     }
 
     private static ScheduledFuture<?> every(
             Duration interval, ScheduledExecutorService executor, Runnable task) {
-        Runnable guarded =
-                () -> {
-                    try {
-                        task.run();
-                    } catch (RuntimeException | Error e) {
-                        // Catch everything: after an exception the executor would never run
-                        // the task again.
-                        LOG.error("maintenance of the logs failed, and will be repeated later", e);
-                    }
-                };
         return executor.scheduleWithFixedDelay(
-                guarded, interval.toMillis(), interval.toMillis(), TimeUnit.MILLISECONDS);
+                () -> runGuarded(task),
+                interval.toMillis(),
+                interval.toMillis(),
+                TimeUnit.MILLISECONDS);
+    }
+
+    /** Only queues the task at each interval, so that it is repeated even if one log hangs. */
+    private static ScheduledFuture<?> detached(
+            Duration interval, ScheduledExecutorService executor, Runnable task) {
+        return every(interval, executor, () -> executor.execute(() -> runGuarded(task)));
+    }
+
+    /**
+     * Catches everything, because after an exception the executor would never run the task again.
+     */
+    private static void runGuarded(Runnable task) {
+        try {
+            task.run();
+        } catch (RuntimeException | Error e) {
+            LOG.error("maintenance of the logs failed, and will be repeated later", e);
+        }
     }
 
     /**
@@ -125,30 +151,32 @@ public final class ReplicaUpkeep implements AutoCloseable {
     }
 
     private void lookForTrouble() {
-        replicas.all()
-                .forEach(
-                        replica ->
-                                replica.log()
-                                        .ifPresent(
-                                                log -> {
-                                                    log.reportSlowIo(SLOW_IO_THRESHOLD);
-                                                }));
+        queues.slowIo.pass(
+                replica -> {
+                    Optional<PartitionLog> waiting =
+                            replica.log().filter(PartitionLog::waitsForDisk);
+                    waiting.ifPresent(log -> log.reportSlowIo(SLOW_IO_THRESHOLD));
+                    return waiting.isPresent() ? AGAIN : WHEN_WOKEN;
+                });
     }
 
-    /** Only queues the work, so that it is repeated even if one log hangs. */
-    private void queueCheckpoints(Executor worker) {
-        detached(worker, inWork, (replica, log) -> log.checkpoint()).run();
-        worker.execute(replicas::tendRepairs);
+    private long checkpoint(LocalReplica replica, PartitionLog log) throws IOException {
+        if (log.checkpoints().isAtRest()) {
+            return WHEN_WOKEN;
+        }
+        switch (replica.checkpointPace()
+                .next(log.logEndOffset(), clock.nanoTime(), checkpointInterval)) {
+            case STORE -> log.checkpoints().store();
+            case REST -> log.checkpoints().rest();
+            case WAIT -> {}
+        }
+        return log.checkpoints().isAtRest() ? WHEN_WOKEN : AGAIN;
     }
 
-    private static void note(LocalReplica replica, PartitionLog log) throws IOException {
+    private static long note(LocalReplica replica, PartitionLog log) throws IOException {
         log.revokeIdleSlices(IDLE_SLICE); // waits for a read that hangs
         log.noteHighWatermark();
-    }
-
-    /** Returns a task that only queues a pass, so that it is repeated even if the pass hangs. */
-    private Runnable detached(Executor executor, Set<LocalReplica> taken, Pass pass) {
-        return () -> executor.execute(() -> forEach(taken, pass));
+        return log.openSlices() > 0 ? AGAIN : WHEN_WOKEN;
     }
 
     /** Returns whether a log was corrupt when it was opened, and still is. */
@@ -157,32 +185,48 @@ public final class ReplicaUpkeep implements AutoCloseable {
                 && !log.damage().isEmpty();
     }
 
-    /** Runs a task for each log. A failure in one log does not affect the others. */
-    private void forEach(Set<LocalReplica> taken, Pass pass) {
-        for (LocalReplica replica : replicas.all()) {
-            Optional<PartitionLog> log = replica.log();
-            if (log.isPresent() && !awaitsRepair(log.get()) && taken.add(replica)) {
-                try {
-                    pass.run(replica, log.get());
-                } catch (IOException e) {
-                    LOG.debug("{}: maintenance of the log failed", replica.partition(), e);
-                } catch (RuntimeException | Error e) {
-                    LOG.error(
-                            "{}: maintenance of the log failed, and will be repeated later",
-                            replica.partition(),
-                            e);
-                } finally {
-                    taken.remove(replica);
-                }
-            }
+    /** Runs a task for each log that is due. A failure in one log does not affect the others. */
+    private void pass(UpkeepQueue<LocalReplica> queue, Set<LocalReplica> taken, Visit visit) {
+        queue.advanceTo(clock.wallMs());
+        queue.pass(replica -> visit(replica, taken, visit));
+    }
+
+    private long visit(LocalReplica replica, Set<LocalReplica> taken, Visit visit) {
+        Optional<PartitionLog> log = replica.log();
+        if (log.isEmpty() || closed) {
+            return WHEN_WOKEN;
         }
+        if (awaitsRepair(log.get()) || !taken.add(replica)) {
+            return AGAIN;
+        }
+        try {
+            return visit.run(replica, log.get());
+        } catch (IOException e) {
+            LOG.debug("{}: maintenance of the log failed", replica.partition(), e);
+        } catch (RuntimeException | Error e) {
+            LOG.error(
+                    "{}: maintenance of the log failed, and will be repeated later",
+                    replica.partition(),
+                    e);
+        } finally {
+            taken.remove(replica);
+        }
+        return AGAIN;
+    }
+
+    private void retainDue() {
+        var unused = retentionClock.nowMs(); // it notices a jump only when it is asked
+        if (replicas.logs().producers().isScarce()) {
+            replicas.all().forEach(replica -> replica.upkeep().changed());
+        }
+        pass(queues.retention, inWork, this::retain);
     }
 
     /**
      * Rolls old segments, and deletes records if this broker leads. Only the leader moves the log
      * start (P16).
      */
-    private void retain(LocalReplica replica, PartitionLog log) throws IOException {
+    private long retain(LocalReplica replica, PartitionLog log) throws IOException {
         log.expireProducers(log.timeForExpiry(retentionClock, ProducerStates.EXPIRY));
         log.rollIfTooOld();
         long nowMs = retentionClock.nowMs(log.config().retentionAge().orElse(Duration.ZERO));
@@ -197,11 +241,15 @@ public final class ReplicaUpkeep implements AutoCloseable {
                 replica.leader().ifPresent(LeaderReplica::onLogStartMoved);
             }
         }
+        return log.nextExpiryMs(replica.leader().isPresent());
     }
 
-    private void compact(LocalReplica replica, PartitionLog log) throws IOException {
-        if (log.config().compact()) {
-            long nowMs = log.timeForExpiry(retentionClock, log.config().deleteRetention());
+    private long compact(LocalReplica replica, PartitionLog log) throws IOException {
+        if (!log.config().compact()) {
+            return WHEN_WOKEN;
+        }
+        long nowMs = log.timeForExpiry(retentionClock, log.config().deleteRetention());
+        if (log.compactionNeed().isDue(nowMs, tombstoneEnd(replica, log))) {
             try {
                 LogCompactor.Result result =
                         new LogCompactor(log, COMPACTION_MAP_BYTES)
@@ -212,6 +260,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
                 throw e;
             }
         }
+        return log.compactionNeed().idleUntilMs();
     }
 
     /**
@@ -231,6 +280,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
 
     @Override
     public void close() {
+        closed = true;
         tasks.forEach(task -> task.cancel(false));
     }
 }

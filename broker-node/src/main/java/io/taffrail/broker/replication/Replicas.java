@@ -48,6 +48,7 @@ public final class Replicas {
     private final LeaderSalvage salvage;
     private final FlushProof flushProof;
     private final ReplicaMap replicas = new ReplicaMap();
+    private final UpkeepQueues queues = new UpkeepQueues();
     private final ReplicaCounts counts;
 
     // Also changed by steps on the disk
@@ -74,7 +75,7 @@ public final class Replicas {
         this.repair = new ReplicaRepair(environment.brokerId(), logs);
         this.salvage = new LeaderSalvage(environment.brokerId(), logs);
         this.flushProof = new FlushProof(environment);
-        this.counts = new ReplicaCounts(environment.brokerId(), replicas);
+        this.counts = new ReplicaCounts(environment.brokerId(), replicas, queues.sizes);
     }
 
     // Lookup
@@ -108,6 +109,14 @@ public final class Replicas {
     /** Returns numbers about the replicas. */
     public ReplicaCounts counts() {
         return counts;
+    }
+
+    UpkeepQueues queues() {
+        return queues;
+    }
+
+    ReplicaLogs logs() {
+        return logs;
     }
 
     // Metadata
@@ -306,12 +315,15 @@ public final class Replicas {
      * faulty replica has found more damage. Also releases kept entries. Any thread. Blocks.
      */
     void tendRepairs() {
-        for (LocalReplica replica : all()) {
-            if (repair.isPossible(replica)) {
-                unrepaired.add(replica);
-            }
-            repair.releaseKept(replica);
+        queues.repairs.pass(this::tendRepair);
+    }
+
+    private long tendRepair(LocalReplica replica) {
+        if (repair.isPossible(replica)) {
+            unrepaired.add(replica);
         }
+        repair.releaseKept(replica);
+        return ReplicaRepair.isOver(replica) ? UpkeepQueue.WHEN_WOKEN : UpkeepQueue.AGAIN;
     }
 
     private LocalReplica begin(PartitionEntry partition, MetadataImage image) {
@@ -320,7 +332,8 @@ public final class Replicas {
                         Placement.named(partition, image),
                         partition,
                         environment.faults(),
-                        environment.flushes());
+                        environment.flushes(),
+                        queues);
         replicas.add(replica);
         return replica;
     }
@@ -417,6 +430,8 @@ public final class Replicas {
     private void letGo(LocalReplica replica, LogFailure why) {
         resign(replica, why);
         replicas.remove(replica);
+        replica.upkeep().leave();
+        counts.forget(replica);
         unopened.remove(replica);
         unsettled.remove(replica);
     }

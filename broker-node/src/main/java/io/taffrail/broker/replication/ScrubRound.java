@@ -7,9 +7,11 @@ import io.taffrail.logstore.files.SmallFile;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +46,7 @@ public final class ScrubRound {
 
     private final Supplier<List<PartitionLog>> openLogs;
     private final SmallFile file;
+    private final Queue<PartitionLog> ahead = new ArrayDeque<>(); // in this round, in order
     private Optional<Rest> rest = Optional.empty(); // empty between rounds
     private boolean loaded;
     private long turns;
@@ -66,13 +69,9 @@ public final class ScrubRound {
             rest = load();
             loaded = true;
         }
-        List<PartitionLog> logs = openLogs.get();
+
         for (int step = 0; step < STEPS_PER_TURN; step++) {
-            rest =
-                    logs.stream()
-                            .filter(this::isDue)
-                            .min(Comparator.comparing(PartitionLog::partition, ORDER))
-                            .map(this::verify);
+            rest = nextLog().map(this::verify);
             if (rest.isEmpty()) {
                 turns = 0;
                 return false;
@@ -84,10 +83,23 @@ public final class ScrubRound {
         return true;
     }
 
+    private Optional<PartitionLog> nextLog() {
+        while (!ahead.isEmpty() && !isDue(ahead.element())) {
+            ahead.remove();
+        }
+        if (ahead.isEmpty()) {
+            openLogs.get().stream()
+                    .filter(this::isDue)
+                    .sorted(Comparator.comparing(PartitionLog::partition, ORDER))
+                    .forEach(ahead::add);
+        }
+        return Optional.ofNullable(ahead.peek());
+    }
+
     private boolean isDue(PartitionLog log) {
         int order = rest.map(at -> ORDER.compare(log.partition(), at.partition())).orElse(1);
         boolean isAhead = order > 0 || (order == 0 && rest.get().offset() < rest.get().endOffset());
-        return isAhead && log.logStartOffset() < log.logEndOffset();
+        return isAhead && !log.isClosed() && log.logStartOffset() < log.logEndOffset();
     }
 
     private Rest verify(PartitionLog log) {
