@@ -1287,6 +1287,7 @@ type FetchOpen struct {
 	LeaderEpoch       *int32                 `protobuf:"varint,16,opt,name=leader_epoch,json=leaderEpoch,proto3,oneof" json:"leader_epoch,omitempty"`
 	VerifiesChecksums bool                   `protobuf:"varint,17,opt,name=verifies_checksums,json=verifiesChecksums,proto3" json:"verifies_checksums,omitempty"`
 	IncludeEnds       bool                   `protobuf:"varint,18,opt,name=include_ends,json=includeEnds,proto3" json:"include_ends,omitempty"`
+	AllowFollower     bool                   `protobuf:"varint,19,opt,name=allow_follower,json=allowFollower,proto3" json:"allow_follower,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1443,6 +1444,13 @@ func (x *FetchOpen) GetVerifiesChecksums() bool {
 func (x *FetchOpen) GetIncludeEnds() bool {
 	if x != nil {
 		return x.IncludeEnds
+	}
+	return false
+}
+
+func (x *FetchOpen) GetAllowFollower() bool {
+	if x != nil {
+		return x.AllowFollower
 	}
 	return false
 }
@@ -2085,6 +2093,7 @@ type ReadRequest struct {
 	TopicId       string                 `protobuf:"bytes,8,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
 	Routing       Routing                `protobuf:"varint,9,opt,name=routing,proto3,enum=taffrail.v1.Routing" json:"routing,omitempty"`
 	LeaderEpoch   *int32                 `protobuf:"varint,10,opt,name=leader_epoch,json=leaderEpoch,proto3,oneof" json:"leader_epoch,omitempty"`
+	AllowFollower bool                   `protobuf:"varint,11,opt,name=allow_follower,json=allowFollower,proto3" json:"allow_follower,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2187,6 +2196,13 @@ func (x *ReadRequest) GetLeaderEpoch() int32 {
 		return *x.LeaderEpoch
 	}
 	return 0
+}
+
+func (x *ReadRequest) GetAllowFollower() bool {
+	if x != nil {
+		return x.AllowFollower
+	}
+	return false
 }
 
 type ReadResponse struct {
@@ -2806,6 +2822,7 @@ func (x *InitProducerResponse) GetCursor() []byte {
 type WatchTopicsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Topics        []string               `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
+	ClientRack    string                 `protobuf:"bytes,2,opt,name=client_rack,json=clientRack,proto3" json:"client_rack,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2845,6 +2862,13 @@ func (x *WatchTopicsRequest) GetTopics() []string {
 		return x.Topics
 	}
 	return nil
+}
+
+func (x *WatchTopicsRequest) GetClientRack() string {
+	if x != nil {
+		return x.ClientRack
+	}
+	return ""
 }
 
 type WatchTopicsResponse struct {
@@ -3060,12 +3084,13 @@ func (x *TopicLeaders) GetPartitions() []*PartitionLeader {
 }
 
 type PartitionLeader struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Partition     int32                  `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
-	LeaderId      *int32                 `protobuf:"varint,2,opt,name=leader_id,json=leaderId,proto3,oneof" json:"leader_id,omitempty"`
-	LeaderEpoch   int32                  `protobuf:"varint,3,opt,name=leader_epoch,json=leaderEpoch,proto3" json:"leader_epoch,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Partition        int32                  `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	LeaderId         *int32                 `protobuf:"varint,2,opt,name=leader_id,json=leaderId,proto3,oneof" json:"leader_id,omitempty"`
+	LeaderEpoch      int32                  `protobuf:"varint,3,opt,name=leader_epoch,json=leaderEpoch,proto3" json:"leader_epoch,omitempty"`
+	NearbyFollowerId *int32                 `protobuf:"varint,4,opt,name=nearby_follower_id,json=nearbyFollowerId,proto3,oneof" json:"nearby_follower_id,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *PartitionLeader) Reset() {
@@ -3115,6 +3140,13 @@ func (x *PartitionLeader) GetLeaderId() int32 {
 func (x *PartitionLeader) GetLeaderEpoch() int32 {
 	if x != nil {
 		return x.LeaderEpoch
+	}
+	return 0
+}
+
+func (x *PartitionLeader) GetNearbyFollowerId() int32 {
+	if x != nil && x.NearbyFollowerId != nil {
+		return *x.NearbyFollowerId
 	}
 	return 0
 }
@@ -3288,7 +3320,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x06demand\x18\x03 \x01(\v2\x13.taffrail.v1.DemandH\x00R\x06demand\x12/\n" +
 	"\x05close\x18\x04 \x01(\v2\x17.taffrail.v1.FetchCloseH\x00R\x05close\x12/\n" +
 	"\x05parts\x18\x10 \x03(\v2\x19.taffrail.v1.FetchRequestR\x05partsB\x06\n" +
-	"\x04kind\"\x91\x06\n" +
+	"\x04kind\"\xb8\x06\n" +
 	"\tFetchOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x120\n" +
@@ -3310,7 +3342,8 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"clientRack\x12&\n" +
 	"\fleader_epoch\x18\x10 \x01(\x05H\x01R\vleaderEpoch\x88\x01\x01\x12-\n" +
 	"\x12verifies_checksums\x18\x11 \x01(\bR\x11verifiesChecksums\x12!\n" +
-	"\finclude_ends\x18\x12 \x01(\bR\vincludeEndsB\r\n" +
+	"\finclude_ends\x18\x12 \x01(\bR\vincludeEnds\x12%\n" +
+	"\x0eallow_follower\x18\x13 \x01(\bR\rallowFollowerB\r\n" +
 	"\v_end_offsetB\x0f\n" +
 	"\r_leader_epoch\"\xc3\x01\n" +
 	"\rStartPosition\x123\n" +
@@ -3372,7 +3405,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x05value\x18\x06 \x01(\fH\x01R\x05value\x88\x01\x01\x12-\n" +
 	"\aheaders\x18\a \x03(\v2\x13.taffrail.v1.HeaderR\aheadersB\x06\n" +
 	"\x04_keyB\b\n" +
-	"\x06_value\"\x8b\x03\n" +
+	"\x06_value\"\xb2\x03\n" +
 	"\vReadRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x120\n" +
@@ -3385,7 +3418,8 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\btopic_id\x18\b \x01(\tR\atopicId\x12.\n" +
 	"\arouting\x18\t \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\x12&\n" +
 	"\fleader_epoch\x18\n" +
-	" \x01(\x05H\x00R\vleaderEpoch\x88\x01\x01B\x0f\n" +
+	" \x01(\x05H\x00R\vleaderEpoch\x88\x01\x01\x12%\n" +
+	"\x0eallow_follower\x18\v \x01(\bR\rallowFollowerB\x0f\n" +
 	"\r_leader_epoch\"\xdc\x01\n" +
 	"\fReadResponse\x125\n" +
 	"\arecords\x18\x01 \x03(\v2\x1b.taffrail.v1.ConsumedRecordR\arecords\x12)\n" +
@@ -3436,9 +3470,11 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\vproducer_id\x18\x01 \x01(\x03R\n" +
 	"producerId\x12%\n" +
 	"\x0eproducer_epoch\x18\x02 \x01(\x05R\rproducerEpoch\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\fR\x06cursor\",\n" +
+	"\x06cursor\x18\x03 \x01(\fR\x06cursor\"M\n" +
 	"\x12WatchTopicsRequest\x12\x16\n" +
-	"\x06topics\x18\x01 \x03(\tR\x06topics\"\xcf\x02\n" +
+	"\x06topics\x18\x01 \x03(\tR\x06topics\x12\x1f\n" +
+	"\vclient_rack\x18\x02 \x01(\tR\n" +
+	"clientRack\"\xcf\x02\n" +
 	"\x13WatchTopicsResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x126\n" +
@@ -3457,13 +3493,15 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\vpartitioner\x18\x03 \x01(\x0e2\x18.taffrail.v1.PartitionerR\vpartitioner\x12<\n" +
 	"\n" +
 	"partitions\x18\x04 \x03(\v2\x1c.taffrail.v1.PartitionLeaderR\n" +
-	"partitions\"\x82\x01\n" +
+	"partitions\"\xcc\x01\n" +
 	"\x0fPartitionLeader\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12 \n" +
 	"\tleader_id\x18\x02 \x01(\x05H\x00R\bleaderId\x88\x01\x01\x12!\n" +
-	"\fleader_epoch\x18\x03 \x01(\x05R\vleaderEpochB\f\n" +
+	"\fleader_epoch\x18\x03 \x01(\x05R\vleaderEpoch\x121\n" +
+	"\x12nearby_follower_id\x18\x04 \x01(\x05H\x01R\x10nearbyFollowerId\x88\x01\x01B\f\n" +
 	"\n" +
-	"_leader_id\"Z\n" +
+	"_leader_idB\x15\n" +
+	"\x13_nearby_follower_id\"Z\n" +
 	"\rBrokerAddress\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +

@@ -236,7 +236,7 @@ class FetchRequest(_message.Message):
     def __init__(self, slot: _Optional[int] = ..., open: _Optional[_Union[FetchOpen, _Mapping]] = ..., demand: _Optional[_Union[Demand, _Mapping]] = ..., close: _Optional[_Union[FetchClose, _Mapping]] = ..., parts: _Optional[_Iterable[_Union[FetchRequest, _Mapping]]] = ...) -> None: ...
 
 class FetchOpen(_message.Message):
-    __slots__ = ("topic", "partition", "start", "isolation", "delivery", "max_response_bytes", "max_message_bytes", "min_bytes", "max_wait_ms", "accept_compression", "demand", "end_offset", "topic_id", "routing", "client_rack", "leader_epoch", "verifies_checksums", "include_ends")
+    __slots__ = ("topic", "partition", "start", "isolation", "delivery", "max_response_bytes", "max_message_bytes", "min_bytes", "max_wait_ms", "accept_compression", "demand", "end_offset", "topic_id", "routing", "client_rack", "leader_epoch", "verifies_checksums", "include_ends", "allow_follower")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     START_FIELD_NUMBER: _ClassVar[int]
@@ -255,6 +255,7 @@ class FetchOpen(_message.Message):
     LEADER_EPOCH_FIELD_NUMBER: _ClassVar[int]
     VERIFIES_CHECKSUMS_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_ENDS_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_FOLLOWER_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     start: StartPosition
@@ -273,7 +274,8 @@ class FetchOpen(_message.Message):
     leader_epoch: int
     verifies_checksums: bool
     include_ends: bool
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start: _Optional[_Union[StartPosition, _Mapping]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., delivery: _Optional[_Union[Delivery, str]] = ..., max_response_bytes: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., min_bytes: _Optional[int] = ..., max_wait_ms: _Optional[int] = ..., accept_compression: _Optional[_Iterable[_Union[_records_pb2.Compression, str]]] = ..., demand: _Optional[_Union[Demand, _Mapping]] = ..., end_offset: _Optional[int] = ..., topic_id: _Optional[str] = ..., routing: _Optional[_Union[Routing, str]] = ..., client_rack: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., verifies_checksums: bool = ..., include_ends: bool = ...) -> None: ...
+    allow_follower: bool
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start: _Optional[_Union[StartPosition, _Mapping]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., delivery: _Optional[_Union[Delivery, str]] = ..., max_response_bytes: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., min_bytes: _Optional[int] = ..., max_wait_ms: _Optional[int] = ..., accept_compression: _Optional[_Iterable[_Union[_records_pb2.Compression, str]]] = ..., demand: _Optional[_Union[Demand, _Mapping]] = ..., end_offset: _Optional[int] = ..., topic_id: _Optional[str] = ..., routing: _Optional[_Union[Routing, str]] = ..., client_rack: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., verifies_checksums: bool = ..., include_ends: bool = ..., allow_follower: bool = ...) -> None: ...
 
 class StartPosition(_message.Message):
     __slots__ = ("position", "timestamp_ms", "anchor", "last_records")
@@ -386,7 +388,7 @@ class ConsumedRecord(_message.Message):
     def __init__(self, offset: _Optional[int] = ..., leader_epoch: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., append_time_ms: _Optional[int] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[_records_pb2.Header, _Mapping]]] = ...) -> None: ...
 
 class ReadRequest(_message.Message):
-    __slots__ = ("topic", "partition", "start", "max_records", "max_bytes", "max_wait_ms", "isolation", "topic_id", "routing", "leader_epoch")
+    __slots__ = ("topic", "partition", "start", "max_records", "max_bytes", "max_wait_ms", "isolation", "topic_id", "routing", "leader_epoch", "allow_follower")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     START_FIELD_NUMBER: _ClassVar[int]
@@ -397,6 +399,7 @@ class ReadRequest(_message.Message):
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     ROUTING_FIELD_NUMBER: _ClassVar[int]
     LEADER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_FOLLOWER_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     start: StartPosition
@@ -407,7 +410,8 @@ class ReadRequest(_message.Message):
     topic_id: str
     routing: Routing
     leader_epoch: int
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start: _Optional[_Union[StartPosition, _Mapping]] = ..., max_records: _Optional[int] = ..., max_bytes: _Optional[int] = ..., max_wait_ms: _Optional[int] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., topic_id: _Optional[str] = ..., routing: _Optional[_Union[Routing, str]] = ..., leader_epoch: _Optional[int] = ...) -> None: ...
+    allow_follower: bool
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start: _Optional[_Union[StartPosition, _Mapping]] = ..., max_records: _Optional[int] = ..., max_bytes: _Optional[int] = ..., max_wait_ms: _Optional[int] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., topic_id: _Optional[str] = ..., routing: _Optional[_Union[Routing, str]] = ..., leader_epoch: _Optional[int] = ..., allow_follower: bool = ...) -> None: ...
 
 class ReadResponse(_message.Message):
     __slots__ = ("records", "next", "high_watermark", "log_start_offset", "topic_id")
@@ -508,10 +512,12 @@ class InitProducerResponse(_message.Message):
     def __init__(self, producer_id: _Optional[int] = ..., producer_epoch: _Optional[int] = ..., cursor: _Optional[bytes] = ...) -> None: ...
 
 class WatchTopicsRequest(_message.Message):
-    __slots__ = ("topics",)
+    __slots__ = ("topics", "client_rack")
     TOPICS_FIELD_NUMBER: _ClassVar[int]
+    CLIENT_RACK_FIELD_NUMBER: _ClassVar[int]
     topics: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, topics: _Optional[_Iterable[str]] = ...) -> None: ...
+    client_rack: str
+    def __init__(self, topics: _Optional[_Iterable[str]] = ..., client_rack: _Optional[str] = ...) -> None: ...
 
 class WatchTopicsResponse(_message.Message):
     __slots__ = ("cluster_id", "version", "topics", "unknown_topics", "brokers", "removed_broker_ids", "denied_topics")
@@ -552,14 +558,16 @@ class TopicLeaders(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partitioner: _Optional[_Union[Partitioner, str]] = ..., partitions: _Optional[_Iterable[_Union[PartitionLeader, _Mapping]]] = ...) -> None: ...
 
 class PartitionLeader(_message.Message):
-    __slots__ = ("partition", "leader_id", "leader_epoch")
+    __slots__ = ("partition", "leader_id", "leader_epoch", "nearby_follower_id")
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     LEADER_ID_FIELD_NUMBER: _ClassVar[int]
     LEADER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    NEARBY_FOLLOWER_ID_FIELD_NUMBER: _ClassVar[int]
     partition: int
     leader_id: int
     leader_epoch: int
-    def __init__(self, partition: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_epoch: _Optional[int] = ...) -> None: ...
+    nearby_follower_id: int
+    def __init__(self, partition: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_epoch: _Optional[int] = ..., nearby_follower_id: _Optional[int] = ...) -> None: ...
 
 class BrokerAddress(_message.Message):
     __slots__ = ("broker_id", "address", "rack")
