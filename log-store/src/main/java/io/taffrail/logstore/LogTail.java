@@ -33,6 +33,7 @@ final class LogTail {
     private final LongSupplier highWatermark;
     private final Deque<Append> appends = new ArrayDeque<>(0); // guarded by this
     private int unread; // guarded by this
+    private boolean hadReader; // guarded by this
 
     LogTail(TailBuffer buffer, LongSupplier highWatermark) {
         this.highWatermark = highWatermark;
@@ -59,6 +60,16 @@ final class LogTail {
         appends.add(
                 new Append(baseOffset, endOffset, buffer.add(entries, (int) bytes), (int) bytes));
         dropOverwritten();
+    }
+
+    /**
+     * Called instead of {@link #appended} at a follower. Copies nothing before the first read,
+     * because many followers have no readers.
+     */
+    synchronized void replicated(long baseOffset, long endOffset, ByteBuffer[] entries) {
+        if (hadReader) {
+            appended(baseOffset, endOffset, entries);
+        }
     }
 
     /** Frees the places of appends that other logs have overwritten. */
@@ -89,6 +100,7 @@ final class LogTail {
     /** Implements {@link PartitionLog#readRecent}. */
     synchronized Optional<RecentEntries> read(long fromOffset, long endOffset, int maxBytes) {
         unread = 0;
+        hadReader = true;
         List<Append> run = new ArrayList<>();
         long nextOffset = fromOffset;
         int bytes = 0;

@@ -42,7 +42,7 @@ final class LogWriter {
     private volatile long unnotedOffset = Long.MAX_VALUE;
 
     /**
-     * @param tail keeps recent appends in memory; only a leader's, because followers serve no reads
+     * @param tail keeps recent appends in memory
      * @param onWritten receives the bytes of each append, once they are in the active segment
      */
     LogWriter(
@@ -125,7 +125,9 @@ final class LogWriter {
                 beginEpoch(start.leaderEpoch(), start.offset());
             }
             rollIfDue(append.bytes(), append.endOffset());
-            write(append.buffers(), append.headers());
+            ByteBuffer[] entries = append.buffers();
+            write(entries, append.headers());
+            tail.ifPresent(kept -> kept.replicated(from, segments.endOffset(), entries));
             return new FollowerAppendResult.Appended(segments.endOffset());
         } catch (ResourceExhaustedException e) {
             return new FollowerAppendResult.DiskFull(refused(e));

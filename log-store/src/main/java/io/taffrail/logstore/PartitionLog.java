@@ -754,9 +754,9 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /**
-     * Returns small appends of a leader from memory, if one began at {@code fromOffset} and is
-     * still there: as many as lie below {@code endOffset} and fit into {@code maxBytes}. Otherwise
-     * the caller must {@link #read}. Never waits for the disk.
+     * Returns small appends from memory, if one began at {@code fromOffset} and is still there: as
+     * many as lie below {@code endOffset} and fit into {@code maxBytes}. Otherwise the caller must
+     * {@link #read}. Never waits for the disk.
      */
     public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
         return fromOffset < aborts.memoryStartOffset() || !damage().isEmpty()

@@ -10,6 +10,7 @@ import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -132,5 +133,20 @@ class LogTailTest {
         log.advanceHighWatermark(2);
         log.advanceLogStart(2);
         assertThat(log.readRecent(1, 2, ALL)).isEmpty();
+    }
+
+    @Test
+    void copiesReplicatedEntriesOnceTheLogHasHadAReader() throws IOException {
+        log.appendAsLeader(batch("a"), 0);
+        log.appendAsLeader(batch("b"), 0);
+        RecentEntries first = fromFile(0, 1, ALL);
+        RecentEntries second = fromFile(1, 2, ALL);
+        log.truncateTo(0, TruncationReason.DIVERGENCE);
+
+        log.appendAsFollower(first.entries(), 0, OptionalInt.empty());
+        assertThat(log.readRecent(0, 1, ALL)).isEmpty();
+
+        log.appendAsFollower(second.entries(), 1, OptionalInt.of(0));
+        assertThat(log.readRecent(1, 2, ALL)).contains(fromFile(1, 2, ALL));
     }
 }
