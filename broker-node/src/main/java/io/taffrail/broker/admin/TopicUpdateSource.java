@@ -7,6 +7,7 @@ import io.taffrail.api.v1.PartitionLeader;
 import io.taffrail.api.v1.TopicLeaders;
 import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.partition.ServingFollowers;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Operation;
@@ -33,12 +34,14 @@ import java.util.Set;
 final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
     private final ClusterView view;
     private final Set<String> names;
+    private final String rack;
     private final CallRights rights;
     private final Set<String> denied = new HashSet<>();
     private MetadataImage sent = MetadataImage.EMPTY;
     private boolean first = true;
 
-    TopicUpdateSource(ClusterView view, Collection<String> names, CallRights rights) {
+    TopicUpdateSource(ClusterView view, Collection<String> names, String rack, CallRights rights) {
+        this.rack = rack;
         this.rights = rights;
         this.view = view;
         this.names = new LinkedHashSet<>(names);
@@ -84,7 +87,7 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
             if (topic.isEmpty() && (first || wasDenied || old.isPresent())) {
                 response.addUnknownTopics(name);
             } else if (topic.isPresent()) {
-                addIfChanged(response, old, topic.get());
+                addIfChanged(response, old, topic.get(), now);
             }
         }
     }
@@ -106,14 +109,17 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
     }
 
     /**
-     * Adds the topic if its leaders changed. Most changes of a topic concern only the ISR, which
-     * clients do not need.
+     * Adds the topic if its leaders or nearby followers changed. Most changes of a topic concern
+     * only the ISR, which clients do not need.
      */
-    private static void addIfChanged(
-            WatchTopicsResponse.Builder response, Optional<TopicImage> old, TopicImage topic) {
+    private void addIfChanged(
+            WatchTopicsResponse.Builder response,
+            Optional<TopicImage> old,
+            TopicImage topic,
+            MetadataImage now) {
         if (old.isEmpty() || !same(old.get(), topic)) {
-            TopicLeaders leaders = leaders(topic);
-            if (old.isEmpty() || !leaders(old.get()).equals(leaders)) {
+            TopicLeaders leaders = leaders(topic, now);
+            if (old.isEmpty() || !leaders(old.get(), sent).equals(leaders)) {
                 response.addTopics(leaders);
             }
         }
@@ -123,7 +129,7 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
         return one == other;
     }
 
-    private static TopicLeaders leaders(TopicImage topic) {
+    private TopicLeaders leaders(TopicImage topic, MetadataImage image) {
         TopicLeaders.Builder leaders =
                 TopicLeaders.newBuilder()
                         .setTopic(topic.topic().name())
@@ -135,6 +141,8 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
                             .setPartition(partition.partition())
                             .setLeaderEpoch(partition.leaderEpoch());
             partition.leader().ifPresent(leader::setLeaderId);
+            ServingFollowers.inRack(rack, partition, image, id -> true)
+                    .ifPresent(broker -> leader.setNearbyFollowerId(broker.brokerId()));
             leaders.addPartitions(leader);
         }
         return leaders.build();

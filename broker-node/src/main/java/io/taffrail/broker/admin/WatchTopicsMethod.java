@@ -19,6 +19,7 @@ import java.util.concurrent.Executor;
 /** LogService.WatchTopics: keeps a client's metadata up to date. */
 public final class WatchTopicsMethod {
     private static final int MAX_TOPICS = 10_000;
+    private static final int MAX_RACK_LENGTH = 255;
 
     /**
      * Maximum time to wait for newer metadata if a topic is unknown. Another broker may have just
@@ -51,11 +52,13 @@ public final class WatchTopicsMethod {
             StreamLifetime lifetime) {
         List<String> names = request.getTopicsList();
         InvalidArgument.unlessWithin(1, names.size(), MAX_TOPICS, "topics");
+        InvalidArgument.unlessWithin(
+                0, request.getClientRack().length(), MAX_RACK_LENGTH, "client_rack");
         CallRights rights = CallRights.current();
         Watch<WatchTopicsResponse> watch =
                 new Watch<>(
                         observer,
-                        new TopicUpdateSource(view, names, rights),
+                        new TopicUpdateSource(view, names, request.getClientRack(), rights),
                         executor,
                         LogServiceGrpc.getWatchTopicsMethod().getFullMethodName());
         watch.endWith(lifetime);

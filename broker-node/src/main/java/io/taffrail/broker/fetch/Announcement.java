@@ -7,7 +7,7 @@ import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 
-/** Description of a partition that this broker leads, for the client of a slot. */
+/** Description of a partition on this broker, for the client of a slot. */
 final class Announcement {
     private Announcement() {}
 

@@ -48,16 +48,33 @@ final class Credit {
     }
 
     /**
-     * Returns the current balance in the form of a first demand, so that another slot can continue
-     * with it.
+     * Returns the balance as a first demand, so that another slot can continue with it. Leaves out
+     * a debt.
      */
     Demand asDemand() {
+        return demand(bytes, records);
+    }
+
+    /** Returns the credit that such a slot begins with. */
+    Credit withoutDebt() {
+        Credit copy = new Credit(asDemand(), maxBytes);
+        copy.bytes = Math.max(0, bytes);
+        copy.records = Math.max(0, records);
+        return copy;
+    }
+
+    /** Returns the grant that raises the balance of such a slot to this one. */
+    Demand surplusOver(Credit other) {
+        return demand(bytes - other.bytes, records - other.records);
+    }
+
+    private Demand demand(long ofBytes, long ofRecords) {
         Demand.Builder demand = Demand.newBuilder();
         if (countsBytes) {
-            demand.setBytes(bytes);
+            demand.setBytes(Math.max(0, ofBytes));
         }
         if (countsRecords) {
-            demand.setRecords(records);
+            demand.setRecords(Math.max(0, ofRecords));
         }
         return demand.build();
     }

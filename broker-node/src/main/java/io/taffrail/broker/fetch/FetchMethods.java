@@ -75,6 +75,7 @@ public final class FetchMethods {
                         environment,
                         limits,
                         observer,
+                        new NearbyReplicas(environment),
                         new LogReads(source, zeroCopy, environment.memory().maxResponseObjects()),
                         zeroCopy,
                         new ByteBudget(limits.heldBytes(), observer::heldBytes),

@@ -9,6 +9,9 @@ public interface FetchObserver {
     /** Called when Fetch or Read has handed records to the transport. */
     default void served(long bytes, long records) {}
 
+    /** Called in addition to {@link #served} if the records came from a follower on this broker. */
+    default void servedByFollower(long bytes) {}
+
     /** Called when the number of Fetch streams changes. */
     default void streams(int change) {}
 

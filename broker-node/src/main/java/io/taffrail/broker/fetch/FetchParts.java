@@ -15,4 +15,9 @@ record FetchParts(
         FetchServices services,
         ServerStream<?, StreamResponse> stream,
         SlotPump pump,
-        Consumer<StreamResponse> responses) {}
+        Consumer<StreamResponse> responses) {
+
+    FetchParts withResponses(Consumer<StreamResponse> receiver) {
+        return new FetchParts(services, stream, pump, receiver);
+    }
+}

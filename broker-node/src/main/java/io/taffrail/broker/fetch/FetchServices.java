@@ -16,6 +16,7 @@ record FetchServices(
         FetchEnvironment environment,
         FetchLimits limits,
         FetchObserver observer,
+        NearbyReplicas nearby,
         LogReads reads,
         ZeroCopy zeroCopy,
         ByteBudget budget,

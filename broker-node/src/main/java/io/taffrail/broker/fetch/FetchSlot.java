@@ -3,15 +3,12 @@ package io.taffrail.broker.fetch;
 
 import com.google.rpc.Status;
 import io.taffrail.api.v1.Demand;
-import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
-import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.model.RefusedException;
 
 /** Slot of a Fetch stream: one partition that a client reads. On the stream's thread. */
-interface FetchSlot extends SlotPump.Slot {
-    /** Stream of the slot. */
+interface FetchSlot {
+    /** Stream of the slot, or the slot that it reads for. */
     interface Owner {
         /**
          * Called once, when the slot has ended by itself.
@@ -19,14 +16,6 @@ interface FetchSlot extends SlotPump.Slot {
          * @param last response that tells the client why
          */
         void onEnd(FetchSlot slot, FetchResponse last);
-
-        /**
-         * Called instead of {@link #onEnd} if another broker leads the partition. A slot that
-         * forwards takes this one's place.
-         *
-         * @param granted credit that the client has granted and this slot has not used
-         */
-        void onLedElsewhere(FetchSlot slot, FetchOpen open, Demand granted, Elsewhere leader);
     }
 
     int number();
@@ -46,9 +35,6 @@ interface FetchSlot extends SlotPump.Slot {
      * client would take a quiet partition for a dead connection.
      */
     void onTick(long nowNanos, long quietNanos);
-
-    /** Ends the slot because the client closed it. */
-    void close();
 
     /** Ends the slot with this status. Has no effect if it has ended. */
     void end(Status why);

@@ -7,7 +7,6 @@ import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.connection.ParsedSize;
 import io.taffrail.broker.forward.FetchLinks;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.SlotTable;
@@ -15,16 +14,18 @@ import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Partitions that one stream reads, each in a slot. A slot reads the log of this broker, or has the
- * partition's leader read it. Belongs to the stream's thread.
+ * Partitions that one stream reads, each in a slot. A slot reads the log of this broker, or has
+ * another broker read it. Belongs to the stream's thread.
  */
 public final class FetchSlots implements FetchSlot.Owner {
     private static final int TICKS_PER_INTERVAL = 4;
+    private static final Duration LONGEST_TICK = Duration.ofMillis(500);
 
     /** Receiver of what the slots find. */
     public interface Receiver {
@@ -78,12 +79,25 @@ public final class FetchSlots implements FetchSlot.Owner {
                                     .formatted(services.limits().maxSlotsPerStream())));
         }
         long optionsBytes = ParsedSize.ofSlot(open);
-        LeaderFetchSlot slot = new LeaderFetchSlot(number, open, parts, this);
+        LocalFetchSlot slot = new LocalFetchSlot(number, open, parts, this);
         slots.add(number, slot);
         slots.keeps(number, optionsBytes);
         services.observer().slots(1);
-        stream.startTicking(services.limits().idleInterval().dividedBy(TICKS_PER_INTERVAL));
-        slot.open();
+        Duration tick = services.limits().idleInterval().dividedBy(TICKS_PER_INTERVAL);
+        stream.startTicking(tick.compareTo(LONGEST_TICK) < 0 ? tick : LONGEST_TICK);
+        slot.open(
+                (leader, credit) ->
+                        route(
+                                new RoutedFetchSlot(
+                                        number, open, credit, leader, links, parts, this)));
+    }
+
+    private void route(RoutedFetchSlot routed) {
+        slots.replace(routed.number(), routed);
+        if (halfClosed) {
+            routed.onHalfClose();
+        }
+        routed.open();
     }
 
     /**
@@ -100,7 +114,7 @@ public final class FetchSlots implements FetchSlot.Owner {
 
     /** Asks a slot to end. The receiver gets its last response. */
     public void close(int number) {
-        slots.get(number).ifPresent(FetchSlot::close);
+        slots.get(number).ifPresent(slot -> slot.end(Failures.OK));
     }
 
     /** Ends a slot with an error. Returns false if there is no such slot. */
@@ -149,7 +163,6 @@ public final class FetchSlots implements FetchSlot.Owner {
     /** Called when no more credit will be granted. */
     void onHalfClose() {
         halfClosed = true;
-        links.halfClose();
         slots.all().forEach(FetchSlot::onHalfClose);
     }
 
@@ -158,7 +171,17 @@ public final class FetchSlots implements FetchSlot.Owner {
         long nowNanos = services.environment().clock().nanoTime();
         long intervalNanos = services.limits().idleInterval().toNanos();
         long quietNanos = intervalNanos - intervalNanos / TICKS_PER_INTERVAL;
-        slots.all().forEach(slot -> slot.onTick(nowNanos, quietNanos));
+        links.onTick();
+        boolean heartbeatSent = false;
+        for (FetchSlot slot : slots.all()) {
+            // One response shows a reader of followers that this broker is alive (P29).
+            boolean beats =
+                    !heartbeatSent
+                            && slot instanceof RoutedFetchSlot routed
+                            && routed.owesHeartbeats();
+            slot.onTick(nowNanos, beats ? 0 : quietNanos);
+            heartbeatSent |= beats;
+        }
     }
 
     /** Releases everything, because the stream has ended. */
@@ -182,16 +205,5 @@ public final class FetchSlots implements FetchSlot.Owner {
         slots.close(slot.number());
         services.observer().slots(-1);
         receiver.onEnd(slot.number(), last);
-    }
-
-    @Override
-    public void onLedElsewhere(FetchSlot slot, FetchOpen open, Demand granted, Elsewhere leader) {
-        ForwardedFetchSlot forwarded =
-                new ForwardedFetchSlot(slot.number(), leader, links.to(leader), parts, this);
-        slots.replace(slot.number(), forwarded);
-        forwarded.open(open, granted);
-        if (halfClosed) {
-            links.halfClose();
-        }
     }
 }

@@ -1,87 +1,66 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
-import com.google.rpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
-import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
-import io.taffrail.broker.Subscription;
 import io.taffrail.broker.forward.FetchLink;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ByteBudget;
+import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamResponse;
+import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
- * Slot for a partition that another broker leads. Passes the client's credit to that leader, and
- * the leader's responses to the client, one at a time. Ends with the leadership. On the stream's
- * thread.
+ * Slot at another broker. Passes credit to that broker, and its responses to the client, one at a
+ * time. On the stream's thread.
  */
-final class ForwardedFetchSlot implements FetchSlot, FetchLink.SlotListener {
+final class ForwardedFetchSlot implements SlotSource, SlotPump.Slot, FetchLink.SlotListener {
+    /**
+     * Time for the first response. The link may have been silent before, because it had no slot at
+     * a follower.
+     */
+    private static final long OPENING_NANOS = Duration.ofMillis(1_500).toNanos();
+
     private record Arrived(FetchResponse header, ByteBuf content) {}
 
     private final int number;
-    private final Elsewhere leader;
     private final FetchLink link;
     private final FetchParts parts;
-    private final Owner owner;
+    private final Consumer<FetchResponse> onEnd;
     private int numberThere;
-    private Subscription leadership = () -> {};
+    private long openedNanos;
     private Arrived arrived; // null: none
     private boolean ended;
 
     ForwardedFetchSlot(
-            int number, Elsewhere leader, FetchLink link, FetchParts parts, Owner owner) {
+            int number, FetchLink link, FetchParts parts, Consumer<FetchResponse> onEnd) {
         this.number = number;
-        this.leader = leader;
         this.link = link;
         this.parts = parts;
-        this.owner = owner;
+        this.onEnd = onEnd;
     }
 
-    /**
-     * Opens the slot at the leader.
-     *
-     * @param granted credit that the client has granted so far
-     */
-    void open(FetchOpen open, Demand granted) {
-        numberThere = link.open(open, granted, leader, this);
-        leadership =
-                parts.services()
-                        .environment()
-                        .forwarding()
-                        .whenOver(
-                                leader,
-                                why ->
-                                        parts.stream()
-                                                .later(() -> end(StatusTranslator.toStatus(why))));
+    void open(FetchOpen open, Elsewhere leader) {
+        openedNanos = parts.services().environment().clock().nanoTime();
+        numberThere = link.open(open, leader, this);
     }
-
-    @Override
-    public int number() {
-        return number;
-    }
-
-    // Requests of the client
 
     @Override
     public void grant(Demand demand) {
         link.grant(numberThere, demand);
     }
 
-    /** Does nothing, because the stream half-closes its links to all leaders. */
     @Override
-    public void onHalfClose() {}
-
-    @Override
-    public void close() {
-        link.close(numberThere);
+    public boolean isStalled(long nowNanos) {
+        return link.isSilent() && nowNanos - openedNanos > OPENING_NANOS;
     }
 
-    // Responses of the leader
+    // Responses of the other broker
 
     @Override
     public void answered(FetchResponse header, ByteBuf content) {
@@ -93,7 +72,7 @@ final class ForwardedFetchSlot implements FetchSlot, FetchLink.SlotListener {
     public void closed(FetchResponse last) {
         if (!ended) {
             release();
-            owner.onEnd(this, last.toBuilder().setSlot(number).build());
+            onEnd.accept(last.toBuilder().setSlot(number).build());
         }
     }
 
@@ -149,21 +128,10 @@ final class ForwardedFetchSlot implements FetchSlot, FetchLink.SlotListener {
         }
     }
 
-    /** Does nothing, because the leader sends the state of a quiet partition. */
-    @Override
-    public void onTick(long nowNanos, long quietNanos) {}
-
-    @Override
-    public void end(Status why) {
-        if (!ended) {
-            closed(FetchResponse.newBuilder().setClosed(why).build());
-        }
-    }
-
     @Override
     public void release() {
         ended = true;
-        leadership.close();
+
         parts.pump().forget(this);
         dropArrived();
         link.forget(numberThere);

@@ -6,10 +6,13 @@ import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.api.v1.ConsumedRecord;
+import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
-import io.taffrail.broker.Subscription;
+import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.connection.ClientMemory;
+import io.taffrail.broker.fetch.NearbyReplicas.Neighbour;
 import io.taffrail.broker.forward.ForwardOutcome;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
@@ -17,22 +20,24 @@ import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamThread;
 import io.taffrail.broker.trace.TraceContext;
+import io.taffrail.model.HostPort;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.TopicPartition;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Read call of a client. If there is no record yet, waits for the first one as long as the client
- * allows, and then answers once. Its tasks run on the readers, one at a time.
+ * Read call of a client. Chooses the replica (P29), and answers once. Its tasks run on the readers,
+ * one at a time.
  */
-final class ReadCall {
+final class ReadCall implements LocalRead.Call {
     private static final Logger LOG = LoggerFactory.getLogger(ReadCall.class);
 
     /**
@@ -41,11 +46,14 @@ final class ReadCall {
      */
     private static final Duration TIME_TO_ANSWER = Duration.ofSeconds(30);
 
+    /** Time after which the leader gets the whole request, because it cannot name the start. */
+    private static final Duration TIME_TO_FIND_START = Duration.ofSeconds(1);
+
     /**
-     * Executor for the disk. The call's tasks already run in the queue of the log. So it reads and
-     * answers in one turn of its connection, which limits the number of responses in memory.
+     * Longest wait at another follower, and its time to answer after that. So a silent one delays a
+     * reader by two seconds at most.
      */
-    private static final Executor IN_THIS_TURN = Runnable::run;
+    private static final Duration AT_NEIGHBOUR = Duration.ofSeconds(1);
 
     private final FetchServices services;
     private final ReadBounds bounds;
@@ -53,22 +61,15 @@ final class ReadCall {
     private final TraceContext trace;
     private final long beganNanos;
     private final StreamThread turns;
-    private final ReadResponse.Builder response = ReadResponse.newBuilder();
+    private final Executor ofConnection;
 
     private volatile Executor readers; // through the queue of the log, once it is found
-    private ReadableLog log; // null until the leader is found
-    private Subscription subscription = () -> {};
-    private Future<?> waiting; // null if the call does not wait
-    private CompletableFuture<ForwardOutcome<ReadResponse>> elsewhere = new CompletableFuture<>();
+    private TopicPartition partition; // null until it is found
+    private Optional<Elsewhere> leader = Optional.empty(); // empty if this broker leads
+    private StartPosition start; // exact once a broker has found it
+    private Optional<LocalRead> here = Optional.empty();
+    private CompletableFuture<?> elsewhere = new CompletableFuture<>();
     private Duration maxWait = Duration.ZERO;
-    private boolean mayWait;
-    private boolean looking; // for the start offset or for records
-    private boolean lastLook; // it began after the time to wait was over
-    private boolean changedMeanwhile; // since it began
-    private boolean started;
-    private long nextOffset;
-    private long responseBytes;
-    private long headers;
     private boolean over;
     private Optional<ByteBudget.Charge> charge = Optional.empty();
 
@@ -81,15 +82,20 @@ final class ReadCall {
         this.bounds = bounds;
         this.observer = observer;
         this.trace = trace;
+        this.start =
+                bounds.asked().getStart().getAtCase() == StartPosition.AtCase.AT_NOT_SET
+                        ? StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST).build()
+                        : bounds.asked().getStart();
         this.beganNanos = services.environment().clock().nanoTime();
-        this.readers = ClientMemory.OF_CALL.get().get().inTurns(services.environment().readers());
+        this.ofConnection =
+                ClientMemory.OF_CALL.get().get().inTurns(services.environment().readers());
+        this.readers = ofConnection;
         this.turns = StreamThread.on(task -> readers.execute(task));
     }
 
     /** Starts the call, on the thread that gRPC uses for it. */
     void begin() {
         maxWait = withinDeadline(bounds.maxWait());
-        mayWait = !maxWait.isZero();
         observer.setOnCancelHandler(() -> turns.execute(this::closed));
         observer.setOnCloseHandler(() -> turns.execute(this::closed));
         var unused =
@@ -97,11 +103,15 @@ final class ReadCall {
     }
 
     private void onLookup(PartitionLookup lookup) {
-        if (lookup instanceof PartitionLookup.Here here) {
-            log = ReadableLog.of(here, bounds.asked().getIsolation());
-            readers = log.queues().reads(readers);
+        if (lookup instanceof PartitionLookup.Here led) {
+            ReadableLog log = ReadableLog.of(led, bounds.asked().getIsolation());
+            readers = log.queues().reads(ofConnection);
+            later(() -> readOf(log).begin(maxWait));
+        } else if (lookup instanceof Elsewhere there) {
+            later(() -> route(there));
+        } else {
+            later(() -> fail(((PartitionLookup.Failed) lookup).failure()));
         }
-        later(() -> found(lookup));
     }
 
     /**
@@ -126,13 +136,11 @@ final class ReadCall {
     private void release() {
         over = true;
         elsewhere.cancel(false);
-        subscription.close();
-        if (waiting != null) {
-            waiting.cancel(false);
-        }
+        here.ifPresent(LocalRead::release);
     }
 
-    private void later(Runnable task) {
+    @Override
+    public void later(Runnable task) {
         turns.execute(
                 () -> {
                     if (over || observer.isCancelled()) {
@@ -146,200 +154,187 @@ final class ReadCall {
                 });
     }
 
-    private <T> void whenDone(CompletableFuture<T> work, Consumer<T> then) {
-        var unused = work.whenComplete((result, thrown) -> later(() -> then.accept(work.join())));
+    // Choice of the replica
+
+    private void route(Elsewhere there) {
+        leader = Optional.of(there);
+        if ((bounds.mayForward() || bounds.asked().getAllowFollower())
+                && ownLog(there, there.leaderEpoch()).isPresent()) {
+            findStart(there);
+        } else if (bounds.mayForward()) {
+            services.nearby()
+                    .inRack(there.partition())
+                    .ifPresentOrElse(broker -> readAt(broker, there), () -> readAtLeader(there));
+        } else {
+            fail(there.notLeader());
+        }
     }
 
-    private void found(PartitionLookup found) {
-        PartitionLookup lookup = found.withForwarding(bounds.mayForward());
-        if (lookup instanceof PartitionLookup.Failed failed) {
-            fail(failed.failure());
+    private Optional<ReadableLog> ownLog(Elsewhere there, int leaderEpoch) {
+        return services.nearby().own(there.partition(), leaderEpoch, bounds.asked().getIsolation());
+    }
+
+    private void findStart(Elsewhere there) {
+        CompletableFuture<ForwardOutcome<FetchResponse>> asked =
+                services.environment()
+                        .forwarding()
+                        .findStart(start, bounds.asked().getIsolation(), TIME_TO_FIND_START, there);
+        elsewhere = asked;
+        var unused = asked.thenAccept(outcome -> onStart(outcome, there));
+    }
+
+    /** Runs outside of a turn, so that the next one is in the queue of the log. */
+    private void onStart(ForwardOutcome<FetchResponse> outcome, Elsewhere there) {
+        if (!(outcome instanceof ForwardOutcome.Answered<FetchResponse> answered)) {
+            later(() -> readAtLeader(there));
             return;
         }
-        if (lookup instanceof PartitionLookup.Elsewhere elsewhereLed) {
-            forward(elsewhereLed);
-            return;
-        }
-        if (mayWait) {
-            subscription = log.subscribe(() -> later(this::look));
-            waiting =
-                    services.environment()
-                            .timer()
-                            .schedule(
-                                    () -> later(this::stopWaiting),
-                                    maxWait.toMillis(),
-                                    TimeUnit.MILLISECONDS);
-        }
-        look();
+        FetchResponse state = answered.answer();
+        Optional<ReadableLog> own = ownLog(there, state.getOpened().getLeaderEpoch());
+        own.ifPresent(log -> readers = log.queues().reads(ofConnection));
+        later(
+                () -> {
+                    start = StartPosition.newBuilder().setPosition(state.getNext()).build();
+                    own.ifPresentOrElse(
+                            log -> readOf(log).beginAtFollower(state, waitLeft()),
+                            () -> readAtLeader(there));
+                });
+    }
+
+    /** Returns the rest of the time to wait, in whole milliseconds. */
+    private Duration waitLeft() {
+        long usedMs =
+                TimeUnit.NANOSECONDS.toMillis(
+                        services.environment().clock().nanoTime() - beganNanos);
+        return Duration.ofMillis(Math.max(0, maxWait.toMillis() - usedMs));
     }
 
     // At another broker
 
-    private void forward(Elsewhere there) {
-        charge = services.budget().share().reserve(bounds.maxBytes());
-        elsewhere =
+    private void readAtLeader(Elsewhere there) {
+        if (!bounds.mayForward()) {
+            fail(there.notLeader());
+            return;
+        }
+        readers = ofConnection;
+        forward(
+                request(waitLeft()).setAllowFollower(false),
+                TIME_TO_ANSWER,
+                there.leaderAddress(),
+                this::passOn,
+                this::fail);
+    }
+
+    private void readAt(Neighbour broker, Elsewhere there) {
+        Duration left = waitLeft();
+        boolean isLast = left.compareTo(AT_NEIGHBOUR) <= 0;
+        forward(
+                request(isLast ? left : AT_NEIGHBOUR).setAllowFollower(true),
+                AT_NEIGHBOUR,
+                broker.address(),
+                answer -> {
+                    if (isLast || answer.getRecordsCount() > 0) {
+                        passOn(answer);
+                    } else {
+                        start = StartPosition.newBuilder().setPosition(answer.getNext()).build();
+                        readAt(broker, there);
+                    }
+                },
+                why -> {
+                    if (StatusTranslator.fromStatus(why)
+                            .filter(failure -> failure.error() == LogError.LEADER_UNKNOWN)
+                            .isPresent()) {
+                        services.nearby().avoid(broker);
+                    }
+                    readAtLeader(there);
+                });
+    }
+
+    private ReadRequest.Builder request(Duration wait) {
+        return bounds.asked().toBuilder().setStart(start).setMaxWaitMs((int) wait.toMillis());
+    }
+
+    private void forward(
+            ReadRequest.Builder request,
+            Duration timeToAnswer,
+            HostPort address,
+            Consumer<ReadResponse> onAnswer,
+            Consumer<Status> onError) {
+        reserve();
+        CompletableFuture<ForwardOutcome<ReadResponse>> asked =
                 services.environment()
                         .forwarding()
                         .read(
-                                bounds.asked().toBuilder()
-                                        .setMaxWaitMs((int) maxWait.toMillis())
-                                        .build(),
-                                maxWait.plus(TIME_TO_ANSWER),
+                                request.build(),
+                                timeToAnswer.plusMillis(request.getMaxWaitMs()),
                                 trace,
-                                there);
-        var unused = elsewhere.thenAccept(outcome -> later(() -> passOn(outcome)));
+                                leader.orElseThrow(),
+                                address);
+        elsewhere = asked;
+        var unused =
+                asked.thenAccept(
+                        outcome -> {
+                            if (outcome instanceof ForwardOutcome.Answered<ReadResponse> answered) {
+                                later(() -> onAnswer.accept(answered.answer()));
+                            } else {
+                                later(
+                                        () ->
+                                                onError.accept(
+                                                        ((ForwardOutcome.Failed<ReadResponse>)
+                                                                        outcome)
+                                                                .why()));
+                            }
+                        });
     }
 
-    private void passOn(ForwardOutcome<ReadResponse> outcome) {
-        if (outcome instanceof ForwardOutcome.Failed<ReadResponse> failed) {
-            fail(failed.why());
-            return;
-        }
-        ReadResponse answer = ((ForwardOutcome.Answered<ReadResponse>) outcome).answer();
-        charge.ifPresent(held -> held.resize(answer.getSerializedSize()));
-        release();
-        observer.onNext(answer);
-        observer.onCompleted();
+    private void passOn(ReadResponse answer) {
+        answer(answer, answer.getSerializedSize());
     }
 
     // Here
 
-    private void stopWaiting() {
-        mayWait = false;
-        look();
+    private LocalRead readOf(ReadableLog log) {
+        partition = log.partition();
+        here = Optional.of(new LocalRead(services, bounds, log, this));
+        return here.get();
     }
 
-    /** Answers if there are records or the time to wait is over. */
-    private void look() {
-        if (looking) {
-            changedMeanwhile = true;
-            return;
-        }
-        Optional<LogFailure> ended = log.ended();
-        if (ended.isPresent()) {
-            fail(ended.get());
-            return;
-        }
-        looking = true;
-        lastLook = !mayWait;
-        changedMeanwhile = false;
-        if (started) {
-            gather();
-        } else {
-            whenDone(Start.find(log, bounds.start(), IN_THIS_TURN), this::startAt);
-        }
-    }
-
-    private void startAt(Start found) {
-        if (found instanceof Start.At at) {
-            nextOffset = at.offset();
-            started = true;
-            gather();
-        } else if (found instanceof Start.Refused refused) {
-            fail(refused.failure());
-        } else if (lastLook) {
-            fail(Failures.highWatermarkUnknown(log));
-        } else {
-            awaitChange();
-        }
-    }
-
-    /** Reads until the response is full or the log has no more records. */
-    private void gather() {
+    @Override
+    public int reserve() {
         if (charge.isEmpty()) { // a call that holds nothing always gets some bytes
             charge = services.budget().share().reserve(bounds.maxBytes());
         }
-        long bytesLeft = charge.orElseThrow().bytes() - responseBytes;
-        int recordsLeft = bounds.maxRecords() - response.getRecordsCount();
-        if (bytesLeft <= 0
-                || recordsLeft <= 0
-                || headers >= services.environment().memory().maxResponseObjects()) {
-            gathered();
-            return;
-        }
-        ReadPlan plan = plan((int) bytesLeft, recordsLeft);
-        whenDone(log.read(plan, services.reads().records(), IN_THIS_TURN), this::take);
+        return charge.orElseThrow().bytes();
     }
 
-    private void take(ReadOutcome outcome) {
-        if (outcome instanceof ReadOutcome.Failed failed && response.getRecordsCount() == 0) {
-            fail(failed.failure());
-        } else if (outcome instanceof ReadOutcome.Gap gap) {
-            nextOffset = gap.nextOffset();
-            gather();
-        } else if (outcome instanceof ReadOutcome.Content content && add(content)) {
-            gather();
-        } else {
-            gathered();
-        }
-    }
-
-    private void gathered() {
-        if (response.getRecordsCount() > 0 || lastLook) {
-            answer();
-        } else {
-            awaitChange();
-        }
-    }
-
-    private void awaitChange() {
-        looking = false;
-        if (changedMeanwhile) {
-            look();
-        }
-    }
-
-    private ReadPlan plan(int bytesLeft, int recordsLeft) {
-        return new ReadPlan(
-                log.partition(),
-                nextOffset,
-                Long.MAX_VALUE,
-                0,
-                bytesLeft,
-                Integer.MAX_VALUE,
-                Long.MAX_VALUE,
-                recordsLeft);
-    }
-
-    /**
-     * Returns whether the response had room for all records. It always has room for the first one.
-     */
-    private boolean add(ReadOutcome.Content content) {
-        for (ConsumedRecord added : content.message().getRecordsList()) {
-            if (response.getRecordsCount() > 0
-                    && responseBytes + added.getSerializedSize() > charge.orElseThrow().bytes()) {
-                return false;
-            }
-            response.addRecords(added);
-            headers += added.getHeadersCount();
-            responseBytes += added.getSerializedSize();
-            nextOffset = added.getOffset() + 1;
-        }
-        nextOffset = content.nextOffset();
-        return true;
-    }
-
-    private void answer() {
-        response.setNext(Places.before(log, nextOffset))
-                .setHighWatermark(log.endOffset())
-                .setLogStartOffset(log.logStartOffset())
-                .setTopicId(log.partition().topicId().toString());
-        charge.ifPresent(held -> held.resize((int) responseBytes));
-        release();
-        log.onServed(responseBytes);
-        services.observer().served(responseBytes, response.getRecordsCount());
+    @Override
+    public void onRecords(ReadResponse response, long recordBytes) {
         if (response.getRecordsCount() > 0) {
             services.environment()
                     .traces()
                     .fetched(
                             trace,
                             beganNanos,
-                            log.partition(),
+                            partition,
                             response.getRecords(0).getOffset(),
                             response.getRecordsCount(),
-                            responseBytes);
+                            recordBytes);
         }
-        observer.onNext(response.build());
+        answer(response, (int) recordBytes);
+    }
+
+    /** Lets the leader answer instead of a follower that has failed (P28). */
+    @Override
+    public void onFailure(LogFailure failure) {
+        leader.ifPresentOrElse(this::readAtLeader, () -> fail(failure));
+    }
+
+    // The end
+
+    private void answer(ReadResponse response, int bytes) {
+        charge.ifPresent(held -> held.resize(bytes));
+        release();
+        observer.onNext(response);
         observer.onCompleted();
     }
 

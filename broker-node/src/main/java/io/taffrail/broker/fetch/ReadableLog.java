@@ -43,7 +43,7 @@ import java.util.concurrent.Executor;
 interface ReadableLog {
     /** Returns the log of a partition that was found on this broker. */
     static ReadableLog of(PartitionLookup.Here here, Isolation isolation) {
-        return new LeaderLog(here, isolation != Isolation.ISOLATION_READ_UNCOMMITTED);
+        return new LocalLog(here.leader(), isolation != Isolation.ISOLATION_READ_UNCOMMITTED);
     }
 
     // The partition

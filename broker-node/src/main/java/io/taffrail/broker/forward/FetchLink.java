@@ -27,15 +27,19 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Fetch call to one leader, for all slots of a client's stream whose partitions it leads. It holds
- * at most one message, and requests the next when the slots have passed on all its responses. If
- * the client does not read, its data stays at the leader. Slots have their own numbers here, as in
- * {@link ProduceLink}. Not thread-safe: used only on the given executor, which runs one task at a
- * time.
+ * Fetch call to one leader or follower, for all slots of a client's stream that read there. It
+ * holds at most one message, and requests the next when the slots have passed on all its responses.
+ * If the client does not read, its data stays at the leader. Slots have their own numbers here, as
+ * in {@link ProduceLink}. Not thread-safe: used only on the given executor, which runs one task at
+ * a time.
  */
 public final class FetchLink {
+    /** Ticks of 500 ms without a message after which a follower counts as unreachable (P29). */
+    private static final int MAX_SILENT_TICKS = 3;
+
     private static final MethodDescriptor<ByteString, List<ReceivedAnswer>> METHOD =
             LogServiceGrpc.getFetchMethod().toBuilder(Bytes.MARSHALLER, ReceivedAnswer.MARSHALLER)
                     .build();
@@ -61,16 +65,18 @@ public final class FetchLink {
     private final ClientCall<ByteString, List<ReceivedAnswer>> call;
     private final Executor executor;
     private final MergedRequests requests;
+    private final LongAdder receivedBytes;
     private final Map<Integer, Slot> slots = new LinkedHashMap<>();
     private final Queue<ReceivedAnswer> arrived = new ArrayDeque<>();
     private final Set<Integer> holding = new HashSet<>(); // slots that have a response
     private boolean requested;
     private Runnable afterArrived = () -> {};
     private int lastNumber;
-    private boolean halfClosed;
+    private int silentTicks;
     private boolean over;
 
-    FetchLink(Channel channel, Executor executor) {
+    FetchLink(Channel channel, Executor executor, LongAdder receivedBytes) {
+        this.receivedBytes = receivedBytes;
         call = channel.newCall(METHOD, CallOptions.DEFAULT.withExecutor(executor));
         this.executor = executor;
         requests = new MergedRequests(this::transmit, executor);
@@ -90,16 +96,23 @@ public final class FetchLink {
 
     /** Returns whether no more slots can be opened. */
     boolean isOver() {
-        return over || halfClosed;
+        return over;
+    }
+
+    void onTick() {
+        silentTicks = requested ? silentTicks + 1 : 0;
+    }
+
+    /** Returns whether the link has waited for a message longer than a serving follower lets it. */
+    public boolean isSilent() {
+        return silentTicks > MAX_SILENT_TICKS;
     }
 
     /**
      * Opens a slot at the leader, which must not forward it. Returns the slot's number on this
      * link.
-     *
-     * @param demand credit that the client has granted so far
      */
-    public int open(FetchOpen asked, Demand demand, Elsewhere leader, SlotListener listener) {
+    public int open(FetchOpen asked, Elsewhere leader, SlotListener listener) {
         int number = ++lastNumber;
         slots.put(number, new Slot(leader, listener));
         FetchOpen.Builder open =
@@ -107,9 +120,7 @@ public final class FetchLink {
                         .setTopicId(leader.partition().topicId().toString())
                         .setLeaderEpoch(leader.leaderEpoch())
                         .setRouting(Routing.ROUTING_DIRECT_ONLY);
-        if (asked.hasDemand()) {
-            open.setDemand(demand);
-        }
+
         send(FetchRequest.newBuilder().setSlot(number).setOpen(open));
         return number;
     }
@@ -117,11 +128,6 @@ public final class FetchLink {
     /** Grants the leader more credit from the client. */
     public void grant(int slot, Demand demand) {
         send(FetchRequest.newBuilder().setSlot(slot).setDemand(demand));
-    }
-
-    /** Asks the leader to close the slot. Its last responses still arrive. */
-    public void close(int slot) {
-        send(FetchRequest.newBuilder().setSlot(slot).setClose(FetchClose.getDefaultInstance()));
     }
 
     /**
@@ -135,7 +141,7 @@ public final class FetchLink {
     /** Closes the slot. Its listener is no longer called. */
     public void forget(int slot) {
         if (slots.remove(slot) != null) {
-            close(slot);
+            send(FetchRequest.newBuilder().setSlot(slot).setClose(FetchClose.getDefaultInstance()));
         }
     }
 
@@ -167,18 +173,6 @@ public final class FetchLink {
         }
     }
 
-    /**
-     * Tells the leader that the client grants no more credit. The leader closes each slot when its
-     * credit is used up.
-     */
-    void halfClose() {
-        if (!isOver()) {
-            requests.flush();
-            halfClosed = true;
-            call.halfClose();
-        }
-    }
-
     /** Ends the call without notifying the listeners. */
     void cancel() {
         slots.clear();
@@ -190,6 +184,7 @@ public final class FetchLink {
 
     private void take(ReceivedAnswer answer) {
         FetchResponse header = answer.header();
+        receivedBytes.add(header.getCostBytes());
         Slot slot = slots.get(header.getSlot());
         if (slot == null) {
             return; // the slot was closed while this response was in flight
@@ -231,6 +226,7 @@ public final class FetchLink {
         @Override
         public void onMessage(List<ReceivedAnswer> answers) {
             requested = false;
+            silentTicks = 0;
             arrived.addAll(answers);
             proceed();
         }

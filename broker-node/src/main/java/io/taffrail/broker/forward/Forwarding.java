@@ -18,8 +18,13 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.BrokerDescription;
 import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.DeleteRecordsResponse;
+import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.DescribeBrokerRequest;
 import io.taffrail.api.v1.DescribeBrokerResponse;
+import io.taffrail.api.v1.FetchOpen;
+import io.taffrail.api.v1.FetchRequest;
+import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -28,6 +33,7 @@ import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.Routing;
+import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.peer.GrpcFutures;
@@ -44,6 +50,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /** Sender of requests to the brokers that lead the partitions. Thread-safe. */
@@ -51,6 +58,8 @@ public final class Forwarding {
     private final PeerChannels peers;
     private final LeadershipWatch leaderships;
     private final Executor executor;
+    private final LongAdder writtenBytes = new LongAdder();
+    private final LongAdder readBytes = new LongAdder();
 
     /**
      * Creates a sender that uses the connections of {@code peers}.
@@ -69,6 +78,16 @@ public final class Forwarding {
         this.executor = executor;
     }
 
+    /** Returns the size of the writes that this broker has passed on. */
+    public long writtenBytes() {
+        return writtenBytes.sum();
+    }
+
+    /** Returns the size of the records that this broker has got from others for its readers. */
+    public long readBytes() {
+        return readBytes.sum();
+    }
+
     /**
      * Returns the links for one Produce stream.
      *
@@ -76,7 +95,7 @@ public final class Forwarding {
      *     streams
      */
     public ProduceLinks produceLinks(Executor turns) {
-        return new ProduceLinks(peers, turns);
+        return new ProduceLinks(peers, turns, writtenBytes);
     }
 
     /**
@@ -84,7 +103,7 @@ public final class Forwarding {
      * #produceLinks}.
      */
     public FetchLinks fetchLinks(Executor turns) {
-        return new FetchLinks(peers, turns);
+        return new FetchLinks(peers, turns, readBytes);
     }
 
     /**
@@ -116,30 +135,64 @@ public final class Forwarding {
                                         .setRouting(Routing.ROUTING_DIRECT_ONLY));
         request.setTraceparent(trace.parent()).setTracestate(trace.state());
         CallOptions options = within(Duration.ofMillis(open.getTimeoutMs()).multipliedBy(2));
+        ProduceRequest built = request.build();
+        writtenBytes.add(built.getSerializedSize());
         return ForwardedAppend.send(
-                channel(leader).newCall(LogServiceGrpc.getProduceMethod(), options),
-                request.build(),
-                leader);
+                channel(leader).newCall(LogServiceGrpc.getProduceMethod(), options), built, leader);
     }
 
     /**
      * Reads once. The future never fails. Cancelling it cancels the read.
      *
+     * @param address address of the leader, or of a follower if the request allows that
      * @param trace trace context of the client's request
      */
     public CompletableFuture<ForwardOutcome<ReadResponse>> read(
-            ReadRequest asked, Duration atMost, TraceContext trace, Elsewhere leader) {
+            ReadRequest asked,
+            Duration atMost,
+            TraceContext trace,
+            Elsewhere leader,
+            HostPort address) {
         ReadRequest request =
                 asked.toBuilder()
                         .setTopicId(leader.partition().topicId().toString())
                         .setLeaderEpoch(leader.leaderEpoch())
                         .setRouting(Routing.ROUTING_DIRECT_ONLY)
                         .build();
-        return outcome(
+        ListenableFuture<ReadResponse> answer =
                 ClientCalls.futureUnaryCall(
-                        traced(channel(leader), trace)
+                        traced(channel(address), trace)
                                 .newCall(LogServiceGrpc.getReadMethod(), within(atMost)),
-                        request),
+                        request);
+        GrpcFutures.whenDone(
+                answer,
+                response ->
+                        response.getRecordsList()
+                                .forEach(each -> readBytes.add(each.getSerializedSize())),
+                failure -> {});
+        return outcome(answer, leader);
+    }
+
+    /**
+     * Asks a leader where a read starts and where its log ends, without any records (P28). Leaders
+     * of all versions answer a Fetch without credit exactly once. The future never fails.
+     */
+    public CompletableFuture<ForwardOutcome<FetchResponse>> findStart(
+            StartPosition start, Isolation isolation, Duration atMost, Elsewhere leader) {
+        FetchOpen.Builder open =
+                FetchOpen.newBuilder()
+                        .setTopic(leader.partition().topic())
+                        .setPartition(leader.partition().partition())
+                        .setTopicId(leader.partition().topicId().toString())
+                        .setLeaderEpoch(leader.leaderEpoch())
+                        .setRouting(Routing.ROUTING_DIRECT_ONLY)
+                        .setStart(start)
+                        .setIsolation(isolation)
+                        .setDemand(Demand.newBuilder().setBytes(0));
+        return ask(
+                LogServiceGrpc.getFetchMethod(),
+                FetchRequest.newBuilder().setOpen(open).build(),
+                atMost,
                 leader);
     }
 
@@ -225,8 +278,11 @@ public final class Forwarding {
     }
 
     private Channel channel(Elsewhere leader) {
-        return new OwnCalls(
-                ForwardedCalls.marking(peers.channel(leader.leaderAddress(), Use.FORWARD)));
+        return channel(leader.leaderAddress());
+    }
+
+    private Channel channel(HostPort address) {
+        return new OwnCalls(ForwardedCalls.marking(peers.channel(address, Use.FORWARD)));
     }
 
     private static Channel traced(Channel channel, TraceContext trace) {

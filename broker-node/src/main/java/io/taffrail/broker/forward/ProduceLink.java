@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Produce call to one leader, for all slots of a client's stream whose partitions it leads. Each
@@ -67,16 +68,19 @@ public final class ProduceLink {
     private final Map<Integer, Slot> slots = new LinkedHashMap<>();
     private final Queue<Unsent> unsent = new ArrayDeque<>();
     private final MergedRequests requests;
+    private final LongAdder sentBytes;
     private int lastNumber;
     private boolean over;
 
-    ProduceLink(Channel channel, Executor executor) {
+    ProduceLink(Channel channel, Executor executor, LongAdder sentBytes) {
+        this.sentBytes = sentBytes;
         call = channel.newCall(METHOD, CallOptions.DEFAULT.withExecutor(executor));
         requests = new MergedRequests(this::transmit, executor);
     }
 
     private void transmit(ByteString message) {
         if (!over) {
+            sentBytes.add(message.size());
             call.sendMessage(message);
         }
     }

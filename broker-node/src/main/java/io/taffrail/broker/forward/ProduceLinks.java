@@ -7,6 +7,7 @@ import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Links of one client's Produce stream, one for each leader. Not thread-safe: used only on its
@@ -15,9 +16,11 @@ import java.util.concurrent.Executor;
 public final class ProduceLinks {
     private final PeerChannels peers;
     private final Executor executor;
+    private final LongAdder sentBytes;
     private final Map<Integer, ProduceLink> links = new TreeMap<>(); // by id of the leader
 
-    ProduceLinks(PeerChannels peers, Executor executor) {
+    ProduceLinks(PeerChannels peers, Executor executor, LongAdder sentBytes) {
+        this.sentBytes = sentBytes;
         this.peers = peers;
         this.executor = executor;
     }
@@ -32,7 +35,9 @@ public final class ProduceLinks {
     private ProduceLink start(Elsewhere leader) {
         ProduceLink link =
                 new ProduceLink(
-                        new OwnCalls(peers.channel(leader.leaderAddress(), Use.FORWARD)), executor);
+                        new OwnCalls(peers.channel(leader.leaderAddress(), Use.FORWARD)),
+                        executor,
+                        sentBytes);
         link.start();
         return link;
     }

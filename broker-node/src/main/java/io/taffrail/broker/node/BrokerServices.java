@@ -76,6 +76,7 @@ final class BrokerServices implements AutoCloseable {
         produce = produce();
         fetch = fetch();
         metrics.watch(fetch.zeroCopy());
+        metrics.watch(links.forwarding());
         groups = groups();
         groups.start();
         ProgressMethod progress =

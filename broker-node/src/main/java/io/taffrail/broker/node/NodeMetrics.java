@@ -12,6 +12,7 @@ import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.taffrail.broker.admin.DirectoryReport;
 import io.taffrail.broker.fetch.FetchObserver;
+import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.produce.ProduceObserver;
 import io.taffrail.broker.replication.FlushObserver;
 import io.taffrail.broker.replication.ReplicaCounts;
@@ -68,6 +69,7 @@ public final class NodeMetrics
     private final Timer produceLatency;
     private final Counter fetchedBytes;
     private final Counter fetchedRecords;
+    private final Counter followerBytes;
     private final Timer flushLatency;
     private final Map<Call, CallMeters> calls = new ConcurrentHashMap<>();
     private final LongAdder produceSlots = new LongAdder();
@@ -108,6 +110,12 @@ public final class NodeMetrics
         fetchedRecords =
                 Counter.builder("taffrail.fetch.records")
                         .description("Records sent to consumers")
+                        .register(registry);
+        followerBytes =
+                Counter.builder("taffrail.fetch.follower")
+                        .baseUnit("bytes")
+                        .description(
+                                "Size of the records sent to consumers from followers on this broker")
                         .register(registry);
         flushLatency =
                 Timer.builder("taffrail.flush.latency")
@@ -150,6 +158,17 @@ public final class NodeMetrics
                 "Size of all logs on this broker",
                 replicas,
                 ReplicaCounts::logBytes);
+    }
+
+    void watch(Forwarding forwarding) {
+        FunctionCounter.builder("taffrail.produce.forwarded", forwarding, Forwarding::writtenBytes)
+                .description("Size of the produce requests passed on to other brokers")
+                .baseUnit("bytes")
+                .register(registry);
+        FunctionCounter.builder("taffrail.fetch.forwarded", forwarding, Forwarding::readBytes)
+                .description("Size of the records got from other brokers for consumers")
+                .baseUnit("bytes")
+                .register(registry);
     }
 
     void watch(ZeroCopy entries) {
@@ -338,6 +357,11 @@ public final class NodeMetrics
     public void served(long bytes, long records) {
         fetchedBytes.increment((double) bytes);
         fetchedRecords.increment((double) records);
+    }
+
+    @Override
+    public void servedByFollower(long bytes) {
+        followerBytes.increment((double) bytes);
     }
 
     @Override

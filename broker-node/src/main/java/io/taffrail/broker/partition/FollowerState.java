@@ -5,6 +5,7 @@ import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /**
  * State machine of a follower in one leader epoch. It decides which of the leader's messages belong
@@ -114,5 +115,15 @@ public class FollowerState {
     /** Returns whether this replica may delete all of its records: it is in neither ISR nor ELR. */
     public boolean mayDrop(PartitionEntry partition) {
         return !partition.isr().contains(brokerId) && !partition.elr().contains(brokerId);
+    }
+
+    /**
+     * Returns the offset below which this replica may serve readers after it got the leader's high
+     * watermark. Returns empty if that is unknown, or if this log lacks committed records (P27).
+     */
+    public OptionalLong servedEnd(OptionalLong leaderHighWatermark, long logEndOffset) {
+        return leaderHighWatermark.orElse(Long.MAX_VALUE) <= logEndOffset
+                ? leaderHighWatermark
+                : OptionalLong.empty();
     }
 }

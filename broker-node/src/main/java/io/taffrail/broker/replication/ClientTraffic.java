@@ -3,7 +3,7 @@ package io.taffrail.broker.replication;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Counters of the bytes that one leadership has exchanged with clients. Thread-safe. */
+/** Counters of the bytes that a leader or follower has exchanged with clients. Thread-safe. */
 public final class ClientTraffic {
     private final AtomicLong received = new AtomicLong();
     private final AtomicLong served = new AtomicLong();
@@ -22,5 +22,10 @@ public final class ClientTraffic {
 
     public long servedBytes() {
         return served.get();
+    }
+
+    /** Returns the served bytes and counts from 0 again. A follower passes them to its leader. */
+    long takeServedBytes() {
+        return served.get() == 0 ? 0 : served.getAndSet(0);
     }
 }

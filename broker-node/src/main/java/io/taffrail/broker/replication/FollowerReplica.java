@@ -42,6 +42,7 @@ final class FollowerReplica implements ReplicationTarget {
     private final Runnable onCaughtUp;
     private final ReplicaListeners listeners = new ReplicaListeners();
 
+    private final FollowerReads reads;
     private final RoleFence fence = new RoleFence();
     private final Object lock = new Object();
     private final FollowerState state; // guarded by lock
@@ -73,6 +74,7 @@ final class FollowerReplica implements ReplicationTarget {
             ReplicaEnvironment environment,
             PartitionLog log,
             PartitionEntry entry,
+            int partitionCount,
             LongSupplier subscriptions,
             Runnable onCaughtUp) {
         this.environment = environment;
@@ -82,6 +84,7 @@ final class FollowerReplica implements ReplicationTarget {
         this.leaderEpoch = entry.leaderEpoch();
         this.subscriptions = subscriptions;
         this.onCaughtUp = onCaughtUp;
+        this.reads = new FollowerReads(environment, log, entry, partitionCount);
         this.state = environment.rules().follower(environment.brokerId(), leaderEpoch);
     }
 
@@ -119,9 +122,15 @@ final class FollowerReplica implements ReplicationTarget {
         return tombstoneHorizon;
     }
 
+    /** Returns this replica as readers see it. */
+    ReadableReplica reads() {
+        return reads;
+    }
+
     /** Applies a newer state of the same epoch. */
-    void onMetadataChanged(PartitionEntry changed) {
+    void onMetadataChanged(PartitionEntry changed, int partitionCount) {
         entry = changed;
+        reads.onMetadataChanged(changed, partitionCount);
         listeners.tell();
         if (caughtUp) {
             onCaughtUp.run(); // withdraws a fault report that arrived late
@@ -131,6 +140,7 @@ final class FollowerReplica implements ReplicationTarget {
     /** Ends the epoch, without waiting for a change in progress. */
     void end() {
         fence.close();
+        reads.end();
         listeners.tell();
     }
 
@@ -508,11 +518,37 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public void marks(long subscription, ReplicaMarks marks) {
+        long formerStart = log.logStartOffset();
         boolean firstTime = change(() -> takeMarks(subscription, marks)).orElse(false);
+        if (change(() -> serve(subscription, marks)).orElse(false)
+                || log.logStartOffset() != formerStart) {
+            reads.wakeReaders();
+        }
         listeners.tell();
         if (firstTime) {
             onCaughtUp.run();
         }
+    }
+
+    /** Passes the leader's high watermark on to readers. Returns whether they see a change. */
+    private boolean serve(long subscription, ReplicaMarks marks) {
+        if (!state.isCurrent(subscription) || !state.isFollowing() || offered.isPresent()) {
+            return false;
+        }
+        OptionalLong end = state.servedEnd(marks.highWatermark(), log.logEndOffset());
+        // After an accepted loss, this log may lack a marker that the leader remembers.
+        boolean waitsLonger = log.visibility(end.orElse(0)).endOffset() < marks.stableOffset();
+        return reads.serveBelow(waitsLonger ? OptionalLong.empty() : end, subscription);
+    }
+
+    @Override
+    public void unsubscribed(long subscription) {
+        reads.onUnsubscribed(subscription);
+    }
+
+    @Override
+    public long takeServedBytes() {
+        return reads.traffic().takeServedBytes();
     }
 
     /** Returns whether the marks show for the first time that this replica has caught up. */

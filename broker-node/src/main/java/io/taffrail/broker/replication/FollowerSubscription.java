@@ -85,4 +85,9 @@ final class FollowerSubscription implements ReplicaSubscription {
     public void badEntry(long offset) {
         leader.verify(offset);
     }
+
+    @Override
+    public void served(long bytes) {
+        leader.traffic().onServed(bytes);
+    }
 }

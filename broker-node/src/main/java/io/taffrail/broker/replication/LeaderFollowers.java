@@ -27,6 +27,7 @@ final class LeaderFollowers implements ReplicationSource {
     private final LeaderEpoch epoch;
     private final LeaderProgress progress;
     private final LogQueues queues;
+    private final ClientTraffic traffic;
     private final Executor blocking;
     private final Runnable onAcknowledged;
     private final ReplicaListeners listeners = new ReplicaListeners();
@@ -40,12 +41,14 @@ final class LeaderFollowers implements ReplicationSource {
             LeaderEpoch epoch,
             LeaderProgress progress,
             LogQueues queues,
+            ClientTraffic traffic,
             Executor blocking,
             Runnable onAcknowledged) {
         this.log = log;
         this.epoch = epoch;
         this.progress = progress;
         this.queues = queues;
+        this.traffic = traffic;
         this.blocking = blocking;
         this.onAcknowledged = onAcknowledged;
     }
@@ -163,9 +166,18 @@ final class LeaderFollowers implements ReplicationSource {
         onAcknowledged.run();
     }
 
+    ClientTraffic traffic() {
+        return traffic;
+    }
+
     ReplicaMarks marks() {
+        // First, so that the high watermark covers every marker that this offset depends on.
+        long stableOffset = log.visibility(progress.marks().highWatermark()).endOffset();
         return new ReplicaMarks(
-                progress.marks().reported(), log.logStartOffset(), log.tombstoneHorizon());
+                progress.marks().reported(),
+                log.logStartOffset(),
+                log.tombstoneHorizon(),
+                stableOffset);
     }
 
     /**

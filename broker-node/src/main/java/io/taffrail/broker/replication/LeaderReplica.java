@@ -80,7 +80,13 @@ final class LeaderReplica implements PartitionLeader {
         logStarts = new LogStartMoves(environment, log, epoch, progress, this::tellAll);
         followers =
                 new LeaderFollowers(
-                        log, epoch, progress, queues, environment.blocking(), logStarts::review);
+                        log,
+                        epoch,
+                        progress,
+                        queues,
+                        traffic,
+                        environment.blocking(),
+                        logStarts::review);
         contradictions = new ContradictionWatch(environment, log, epoch, progress);
         appends =
                 new PendingAppends(

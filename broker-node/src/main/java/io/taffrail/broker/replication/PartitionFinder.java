@@ -67,6 +67,14 @@ public final class PartitionFinder implements Partitions {
         return later.whenComplete((lookup, thrown) -> waiting.decrementAndGet());
     }
 
+    @Override
+    public Optional<ReadableReplica> servingFollower(TopicPartition partition, int leaderEpoch) {
+        return replicas.replica(partition.topicId(), partition.partition())
+                .flatMap(LocalReplica::follower)
+                .map(FollowerReplica::reads)
+                .filter(reads -> reads.leaderEpoch() == leaderEpoch && reads.ended().isEmpty());
+    }
+
     private CompletableFuture<PartitionLookup> findLater(PartitionQuery query, boolean known) {
         if (!known) {
             return cluster.confirmed(WAIT_FOR_CONTROLLER)

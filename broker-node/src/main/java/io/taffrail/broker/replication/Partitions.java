@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.model.TopicPartition;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Lookup of partition leaders. Every request begins with it. Never blocks. */
@@ -11,4 +13,12 @@ public interface Partitions {
      * topic, and at most 2 s for an epoch (P14). Otherwise completes at once. Never fails.
      */
     CompletableFuture<PartitionLookup> find(PartitionQuery query);
+
+    /**
+     * Returns this broker's follower of a partition, if it serves readers in this leader epoch now
+     * (P27).
+     */
+    default Optional<ReadableReplica> servingFollower(TopicPartition partition, int leaderEpoch) {
+        return Optional.empty();
+    }
 }

@@ -9,6 +9,10 @@ import java.util.OptionalLong;
  * @param highWatermark empty while a new leader does not know it (KIP-207)
  * @param logStartOffset first readable offset, which only the leader moves (P16)
  * @param tombstoneHorizon offset below which tombstones may be gone (P22)
+ * @param stableOffset at most the leader's stable offset at this high watermark; 0 if unknown
  */
 public record ReplicaMarks(
-        OptionalLong highWatermark, long logStartOffset, long tombstoneHorizon) {}
+        OptionalLong highWatermark,
+        long logStartOffset,
+        long tombstoneHorizon,
+        long stableOffset) {}

@@ -121,6 +121,7 @@ final class ReplicaRoles {
                             environment,
                             log,
                             entry,
+                            topic.partitions().size(),
                             subscriptions::incrementAndGet,
                             () -> replica.caughtUp(environment.brokerId()));
             replica.follow(follower);
@@ -145,7 +146,7 @@ final class ReplicaRoles {
         if (following.isPresent()
                 && entry.isLedBy(following.get().leaderId())
                 && following.get().leaderEpoch() == entry.leaderEpoch()) {
-            following.get().onMetadataChanged(entry);
+            following.get().onMetadataChanged(entry, partitionCount);
             return true;
         }
         return false;

@@ -57,4 +57,7 @@ public interface ReplicaSubscription {
      * Called when the follower received a damaged entry. The leader verifies its own copy (P19).
      */
     void badEntry(long offset);
+
+    /** Counts bytes that the follower has sent to consumers, for the statistics of the topic. */
+    void served(long bytes);
 }

@@ -96,6 +96,18 @@ public interface ReplicationTarget {
     void marks(long subscription, ReplicaMarks marks);
 
     /**
+     * Called when a subscription has ended, so that readers leave (P27). May be called during an
+     * append.
+     */
+    void unsubscribed(long subscription);
+
+    /**
+     * Returns the bytes that consumers got here since the last call. May be called during an
+     * append.
+     */
+    long takeServedBytes();
+
+    /**
      * Offsets that this replica acknowledges.
      *
      * @param offset exclusive end of the durable log

@@ -5,8 +5,9 @@ import io.taffrail.broker.connection.ClientMemory;
 import java.util.concurrent.Executor;
 
 /**
- * Queues for the work that requests cause on the log of one leadership. Each kind has its own, so
- * that reads pass a write that hangs, and new entries pass slow reads of old ones. Thread-safe.
+ * Queues for the work that requests cause on the log of one leader or follower. Each kind has its
+ * own, so that reads pass a write that hangs, and new entries pass slow reads of old ones.
+ * Thread-safe.
  */
 public final class LogQueues {
     private final Executor appenders;

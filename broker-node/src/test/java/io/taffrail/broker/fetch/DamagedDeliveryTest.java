@@ -12,7 +12,6 @@ import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
-import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.recovery.DamagedRange;
@@ -190,7 +189,7 @@ class DamagedDeliveryTest {
         try (var recovered =
                 FakePartitionLeader.open(
                         directory.getParent(), leader.partition(), LogConfig.DEFAULT, 2)) {
-            LeaderLog log = new LeaderLog(new PartitionLookup.Here(recovered), true);
+            LocalLog log = new LocalLog(recovered, true);
 
             assertThat(log.visibleEnd()).hasValue(3);
             assertThat(log.ends().orElseThrow().getHighWatermark()).isEqualTo(3);

@@ -157,6 +157,18 @@ final class FetchFixture implements AutoCloseable {
         return leader;
     }
 
+    /**
+     * Gives this broker an empty follower of another one's partition. The test writes to both logs.
+     */
+    FakePartitionLeader follow(FakePartitionLeader leader) {
+        FakePartitionLeader follower =
+                FakePartitionLeader.open(
+                        directory, leader.partition(), leader.config(), leader.leaderEpoch());
+        leaders.add(follower);
+        partitions.putFollower(follower);
+        return follower;
+    }
+
     /** Returns how another broker sees a partition that this one leads. */
     PartitionLookup.Elsewhere asSeenElsewhere(FakePartitionLeader leader) {
         return new PartitionLookup.Elsewhere(

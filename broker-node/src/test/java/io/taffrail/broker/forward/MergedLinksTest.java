@@ -12,7 +12,6 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.taffrail.api.Parts;
-import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
@@ -26,6 +25,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -94,14 +94,13 @@ class MergedLinksTest {
     }
 
     private FetchLink fetchLinkWithTwoSlots() {
-        FetchLink link = new FetchLink(leader, tasks::add);
+        FetchLink link = new FetchLink(leader, tasks::add, new LongAdder());
         link.start();
         leader.link.onHeaders(Parts.allowed());
         for (String name : List.of("a", "b")) {
             var unused =
                     link.open(
                             FetchOpen.getDefaultInstance(),
-                            Demand.getDefaultInstance(),
                             LEADER,
                             new FetchLink.SlotListener() {
                                 @Override
@@ -126,7 +125,7 @@ class MergedLinksTest {
     @ValueSource(booleans = {true, false})
     void theBatchesOfOneTurnLeaveAsOneMessageIfTheLeaderTakesThat(boolean takesParts)
             throws IOException {
-        ProduceLink link = new ProduceLink(leader, tasks::add);
+        ProduceLink link = new ProduceLink(leader, tasks::add, new LongAdder());
         link.start();
         leader.link.onHeaders(takesParts ? Parts.allowed() : new Metadata());
 
@@ -145,8 +144,9 @@ class MergedLinksTest {
     }
 
     @Test
-    void requestsThatWaitLeaveBeforeTheHalfClose() throws IOException {
-        fetchLinkWithTwoSlots().halfClose();
+    void theFetchRequestsOfOneTurnLeaveAsOneMessage() throws IOException {
+        var unused = fetchLinkWithTwoSlots();
+        endTurn();
 
         assertThat(leader.received).hasSize(1);
         assertThat(FetchRequest.parseFrom(leader.received.get(0)).getPartsCount()).isEqualTo(2);

@@ -5,10 +5,13 @@ import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.replication.ReadableReplica;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.TopicPartition;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -17,7 +20,19 @@ import java.util.concurrent.CopyOnWriteArrayList;
 public final class FakePartitions implements Partitions {
     private final Map<String, CompletableFuture<PartitionLookup>> lookups =
             new ConcurrentHashMap<>();
+    private final Map<TopicPartition, ReadableReplica> followers = new ConcurrentHashMap<>();
     private final List<PartitionQuery> queries = new CopyOnWriteArrayList<>();
+
+    /** Adds the follower that this broker has of a partition. */
+    public void putFollower(ReadableReplica follower) {
+        followers.put(follower.partition(), follower);
+    }
+
+    @Override
+    public Optional<ReadableReplica> servingFollower(TopicPartition partition, int leaderEpoch) {
+        return Optional.ofNullable(followers.get(partition))
+                .filter(each -> each.leaderEpoch() == leaderEpoch && each.ended().isEmpty());
+    }
 
     public void put(String topic, int partition, PartitionLookup lookup) {
         lookups.put(topic + "-" + partition, CompletableFuture.completedFuture(lookup));

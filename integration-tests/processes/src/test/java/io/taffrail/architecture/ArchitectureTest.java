@@ -18,7 +18,7 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.ReadableReplica;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;
@@ -116,10 +116,10 @@ class ArchitectureTest {
                     .resideInAnyPackage(
                             "io.taffrail.broker.fetch..", "io.taffrail.broker.consume..")
                     .and()
-                    .doNotHaveFullyQualifiedName("io.taffrail.broker.fetch.LeaderLog")
+                    .doNotHaveFullyQualifiedName("io.taffrail.broker.fetch.LocalLog")
                     .should()
                     .dependOnClassesThat()
-                    .areAssignableTo(PartitionLeader.class)
+                    .areAssignableTo(ReadableReplica.class)
                     .because("they must not depend on where the entries come from");
 
     @ArchTest
@@ -128,7 +128,7 @@ class ArchitectureTest {
                     .that()
                     .resideInAPackage("io.taffrail.broker.fetch..")
                     .and()
-                    .doNotHaveFullyQualifiedName("io.taffrail.broker.fetch.LeaderLog")
+                    .doNotHaveFullyQualifiedName("io.taffrail.broker.fetch.LocalLog")
                     .should()
                     .accessField(LogError.class, LogError.OFFSET_OUT_OF_RANGE.name())
                     .orShould()

@@ -93,24 +93,18 @@ class GatewayFaultsIT {
                 () -> committed(client) >= goal);
     }
 
-    /** Changes a bit at the leader, in a batch that is large enough to be sent from its file. */
+    /**
+     * Changes a bit at the gateways' broker, in a batch that is large enough to be sent from its
+     * file.
+     */
     private static void assertThatDamageIsRepaired(
-            ClusterProcesses cluster, TaffrailClient client, KafkaClients clients, Admin admin)
-            throws Exception {
+            ClusterProcesses cluster, KafkaClients clients, Admin admin) throws Exception {
         String value = "pay 100 EUR".repeat(10_000);
         admin.createTopics(List.of(new NewTopic("pay", 1, (short) 3))).all().get();
         try (var producer = clients.producer();
                 var reader = clients.reader("pay")) {
             producer.send(new ProducerRecord<>("pay", value)).get();
-            int leader =
-                    client.admin()
-                            .describeTopic("pay")
-                            .get()
-                            .partitions()
-                            .get(0)
-                            .leaderId()
-                            .orElseThrow();
-            EntryDamage.VALUE.inNode(cluster.node(leader).data(), "pay", 0);
+            EntryDamage.VALUE.inNode(cluster.node(0).data(), "pay", 0);
             assertThat(KafkaClients.read(reader, 1).get(0).value()).isEqualTo(value);
         }
         admin.deleteTopics(List.of("pay")).all().get();
@@ -128,7 +122,7 @@ class GatewayFaultsIT {
             for (int id = 0; id < 2; id++) {
                 gateways.put(id, GatewayProcess.startAt(addresses.get(id), taffrail, options));
             }
-            assertThatDamageIsRepaired(cluster, client, clients, admin);
+            assertThatDamageIsRepaired(cluster, clients, admin);
             admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3))).all().get();
             Path retrying =
                     Files.write(

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.metadata.ImageRule;
 import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.simulation.raft.Decisions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +59,10 @@ public enum PlantedBug {
     NO_TRUNCATION,
     /** I6: a follower truncates committed records because its leader lacks them. */
     COMMITTED_RECORDS_TRUNCATED,
+    /** P27: a follower serves its whole log. */
+    FOLLOWER_SERVES_UNCOMMITTED,
+    /** P28: a follower answers a Read before it knows the leader's high watermark. */
+    READ_ENDS_AT_THE_FOLLOWERS_END,
     /** Log files are never forced to disk. */
     ACKNOWLEDGED_BEFORE_FSYNC,
     /** P18: records that recovery found in the page cache count as durable. */
@@ -84,6 +91,8 @@ public enum PlantedBug {
             case NO_TRUNCATION -> WrongRules.ofFollowers(WrongFollowerState::cutsNothing);
             case COMMITTED_RECORDS_TRUNCATED ->
                     WrongRules.ofFollowers(WrongFollowerState::cutsWhatIsCommitted);
+            case FOLLOWER_SERVES_UNCOMMITTED ->
+                    WrongRules.ofFollowers(WrongFollowerState::servesItsWholeLog);
             default -> ReplicaRules.PROTOCOL;
         };
     }
@@ -92,6 +101,21 @@ public enum PlantedBug {
         Map<WrongLeaderState.Acknowledger, Long> memory = new HashMap<>();
         return WrongRules.ofLeaders(
                 start -> WrongLeaderState.remembersAcknowledgements(start, memory));
+    }
+
+    /**
+     * Removes the high watermark from the answer that starts a Read at a follower. No other call
+     * uses slot 0.
+     */
+    static byte[] withoutLeadersEnd(byte[] answer) {
+        try {
+            FetchResponse response = FetchResponse.parseFrom(answer);
+            return response.getSlot() == 0 && response.hasOpened()
+                    ? response.toBuilder().clearHighWatermark().build().toByteArray()
+                    : answer;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Returns the decisions of controllers. */
@@ -130,6 +154,10 @@ public enum PlantedBug {
                     wrong.stream().anyMatch(each -> each.contains("I4") || each.contains("lost"));
             case COMMITTED_RECORDS_TRUNCATED ->
                     wrong.stream().anyMatch(each -> each.contains("lost"));
+            case FOLLOWER_SERVES_UNCOMMITTED ->
+                    wrong.stream().anyMatch(each -> each.contains("I4"));
+            case READ_ENDS_AT_THE_FOLLOWERS_END ->
+                    wrong.stream().anyMatch(each -> each.contains("P28"));
             default -> !wrong.isEmpty();
         };
     }

@@ -33,6 +33,7 @@ public final class SimBroker extends SimNode {
     private static final long JOURNAL_BYTES = 256 << 10; // small, so that it fills and wraps
     private static final long ROOM_BYTES = 1L << 40;
     private static final int LAG_MS = 2000; // below the session timeout: leaders shrink ISRs, too
+    private static final int RACKS = 3; // so a fourth broker has a neighbour to read from
     private static final Duration RESTART = Duration.ofSeconds(1);
     private static final Duration NOTICE = Duration.ofMillis(1);
     private static final Duration SLOWEST_FSYNC = Duration.ofMillis(4);
@@ -45,6 +46,7 @@ public final class SimBroker extends SimNode {
     private final NodeConfig config;
     private Optional<Broker> broker = Optional.empty();
     private boolean ready;
+    private SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final DiskStall stall = new DiskStall(this);
 
     SimBroker(
@@ -86,6 +88,7 @@ public final class SimBroker extends SimNode {
                     List.of(
                             "node.id=" + id(),
                             "roles=broker",
+                            "rack=zone-" + id() % RACKS,
                             "data.dir=" + DATA,
                             "api.listen=" + host().address(),
                             "disk.reserve.bytes=" + RESERVE_BYTES,
@@ -133,6 +136,7 @@ public final class SimBroker extends SimNode {
     @Override
     void run(SimulatedProcess started) {
         ready = false;
+        meters = new SimpleMeterRegistry();
         SimulatedDisk own = disk;
         started.endsWhen(own::isPowerOff);
         NodeEnvironment environment =
@@ -153,7 +157,7 @@ public final class SimBroker extends SimNode {
                         environment,
                         open(environment),
                         executors(started),
-                        new NodeMetrics(new SimpleMeterRegistry()),
+                        new NodeMetrics(meters),
                         why -> died(started, why));
         broker = Optional.of(made);
         host().listen(
@@ -260,6 +264,11 @@ public final class SimBroker extends SimNode {
         } catch (IOException e) {
             world().note("the disk of " + this + " has no power: " + e.getMessage());
         }
+    }
+
+    /** Returns a counter of its present process. */
+    double count(String metric) {
+        return meters.get(metric).meter().measure().iterator().next().getValue();
     }
 
     DiskStall stall() {

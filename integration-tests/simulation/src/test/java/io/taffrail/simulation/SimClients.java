@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.grpc.ManagedChannel;
 import io.taffrail.model.HostPort;
 import io.taffrail.simulation.network.SimHost;
 import io.taffrail.testsupport.SimulatedProcess;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 
 /** Producers and readers on a machine of their own, which has no faults. */
@@ -19,6 +21,7 @@ public final class SimClients {
     private final List<HostPort> brokers;
     private final List<SimProducer> producers = new ArrayList<>();
     private final List<SimReader> readers = new ArrayList<>();
+    private Optional<SimStreamReader> streamReader = Optional.empty();
     private boolean stopped;
 
     SimClients(SimWorld world, List<HostPort> brokers, SimHistory history) {
@@ -33,6 +36,10 @@ public final class SimClients {
 
     public SimHistory history() {
         return history;
+    }
+
+    ManagedChannel channelTo(int broker) {
+        return world.network().channelsOf(host, process).open(brokers.get(broker));
     }
 
     SimDoor door() {
@@ -51,6 +58,12 @@ public final class SimClients {
             produce(topic, partition);
             read(topic, partition);
         }
+    }
+
+    /** Starts the reader that uses Fetch. */
+    void follow(String topic) {
+        streamReader = Optional.of(new SimStreamReader(world, history, door(), topic));
+        streamReader.get().start();
     }
 
     private void produce(String topic, int partition) {
@@ -96,6 +109,7 @@ public final class SimClients {
     void readAnew(String topic) {
         readers.forEach(SimReader::stop);
         readers.clear();
+        streamReader.ifPresent(SimStreamReader::stop);
         history.forgetReads();
         IntStream.range(0, producers.size()).forEach(partition -> read(topic, partition));
     }

@@ -4,6 +4,7 @@ package io.taffrail.simulation;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.CreateTopicResponse;
+import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
@@ -71,6 +72,12 @@ public final class SimCluster {
                             ReplicaServiceGrpc.getReplicateMethod().getFullMethodName(),
                             new NamelessEntries(this::image));
         }
+        if (bug == PlantedBug.READ_ENDS_AT_THE_FOLLOWERS_END) {
+            world.network()
+                    .rewrite(
+                            LogServiceGrpc.getFetchMethod().getFullMethodName(),
+                            PlantedBug::withoutLeadersEnd);
+        }
         SimRaft raft =
                 new SimRaft(
                         world.scheduler(),
@@ -115,6 +122,7 @@ public final class SimCluster {
                                 && transactions.map(SimTransactions::isMade).orElse(true));
         topicId = image().topic(TOPIC).orElseThrow().topic().topicId();
         clients.work(TOPIC, options.partitions());
+        clients.follow(TOPIC);
         table.work();
         group.ifPresent(SimGroup::start);
         transactions.ifPresent(SimTransactions::work);

@@ -158,6 +158,7 @@ final class SimCopies {
     /** Notes that {@code broker} now has old copies, which the controllers cannot see. */
     void setBack(SimBroker broker) {
         setBack.add(broker.id());
+        cluster.clients().history().diskSetBack();
         cluster.invariants().setBack(cluster.image(), broker.id());
     }
 

@@ -23,7 +23,12 @@ public final class SimHistory {
         }
     }
 
+    /** Exclusive end of records that the leader of an epoch has acknowledged. */
+    record End(int leaderEpoch, long offset) {}
+
     private final IntToLongFunction committedEnd;
+    private final Map<Integer, End> ends = new TreeMap<>(); // by partition
+    private boolean endsMayFall;
     private final Map<String, Integer> sent = new LinkedHashMap<>(); // record → partition
     private final Map<Place, String> seen = new TreeMap<>(); // acknowledged or read
     private final Map<String, Place> places = new LinkedHashMap<>(); // of all that were seen
@@ -48,6 +53,38 @@ public final class SimHistory {
         Place place = new Place(partition, offset);
         acknowledged.put(record, place);
         seen("acknowledged", record, place);
+    }
+
+    void acknowledgedTo(int partition, End end) {
+        ends.put(partition, end);
+    }
+
+    /** Returns the end of the last acknowledged record. */
+    End lastEnd(int partition) {
+        return ends.getOrDefault(partition, new End(0, 0));
+    }
+
+    /**
+     * Notes that a disk was set back, so that a leader may lack acknowledged records for a while
+     * (I6).
+     */
+    void diskSetBack() {
+        endsMayFall = true;
+    }
+
+    /**
+     * Checks the high watermark that a reader got in {@code leaderEpoch} or later. A leader that
+     * knows none reports its log start (P13).
+     *
+     * @param before result of {@link #lastEnd} when the reader sent its request
+     */
+    void reportedEnd(End before, int leaderEpoch, long logStartOffset, long highWatermark) {
+        if (!endsMayFall
+                && leaderEpoch >= before.leaderEpoch()
+                && highWatermark > logStartOffset
+                && highWatermark < before.offset()) {
+            anomaly("P28: a reader got the end %d after %s".formatted(highWatermark, before));
+        }
     }
 
     void read(String record, int partition, long offset) {

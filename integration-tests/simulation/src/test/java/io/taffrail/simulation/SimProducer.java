@@ -163,6 +163,9 @@ final class SimProducer {
             if (place.hasOffset()) {
                 world.note(name + " ack " + unanswered.get(i) + " at " + place.getOffset());
                 history.acknowledged(unanswered.get(i), partition, place.getOffset());
+                history.acknowledgedTo(
+                        partition,
+                        new SimHistory.End(place.getLeaderEpoch(), place.getOffset() + 1));
             }
         }
         nextSequence += unanswered.size();

@@ -78,12 +78,13 @@ final class SimReader {
                         .setMaxRecords(RECORDS);
         knownEpoch.ifPresent(request::setLeaderEpoch); // otherwise a former leader may answer (P14)
         long begin = history.beginsAt(partition);
+        SimHistory.End end = history.lastEnd(partition);
         door.call(
                 channel ->
                         LogServiceGrpc.newFutureStub(channel)
                                 .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
                                 .read(request.build()),
-                response -> answered(response, begin),
+                response -> answered(response, begin, end),
                 this::failed);
     }
 
@@ -96,10 +97,15 @@ final class SimReader {
         return position;
     }
 
-    private void answered(ReadResponse response, long begin) {
+    private void answered(ReadResponse response, long begin, SimHistory.End end) {
         if (stopped) {
             return;
         }
+        history.reportedEnd(
+                end,
+                knownEpoch.orElse(0),
+                response.getLogStartOffset(),
+                response.getHighWatermark());
         for (ConsumedRecord record : response.getRecordsList()) {
             if (record.getOffset() != nextOffset) {
                 history.anomaly(

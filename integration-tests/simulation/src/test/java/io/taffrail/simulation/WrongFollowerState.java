@@ -6,8 +6,9 @@ import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
-/** Followers that break P12 or I6. */
+/** Followers that break P12, P27 or I6. */
 class WrongFollowerState extends FollowerState {
     private WrongFollowerState(int brokerId, int leaderEpoch) {
         super(brokerId, leaderEpoch);
@@ -28,6 +29,15 @@ class WrongFollowerState extends FollowerState {
             public long cutOffset(
                     long leaderEndOffset, Optional<OffsetAndEpoch> ownEnd, long logStart) {
                 return Long.MAX_VALUE;
+            }
+        };
+    }
+
+    static FollowerState servesItsWholeLog(int brokerId, int leaderEpoch) {
+        return new WrongFollowerState(brokerId, leaderEpoch) {
+            @Override
+            public OptionalLong servedEnd(OptionalLong leaderHighWatermark, long logEndOffset) {
+                return OptionalLong.of(logEndOffset);
             }
         };
     }

@@ -162,6 +162,7 @@ final class FeedSlot implements SlotPump.Slot {
         if (source != null) {
             source.acknowledged(
                     ack.getAcknowledgedOffset(), ack.getLogStartOffset(), ack.getCompactedOffset());
+            source.served(ack.getServedBytes());
         }
     }
 

@@ -235,8 +235,15 @@ final class FetcherSlot {
     void disconnected() {
         inbox.clear();
         if (state != State.PREPARING) {
-            state = State.CLOSED;
+            endSubscription();
         }
+    }
+
+    private void endSubscription() {
+        if (state == State.FOLLOWING) {
+            target.unsubscribed(subscription);
+        }
+        state = State.CLOSED;
     }
 
     // Messages from the leader
@@ -300,7 +307,7 @@ final class FetcherSlot {
                     "{}: the leader ended the subscription: {}",
                     target.partition(),
                     header.getClosed().getMessage());
-            state = State.CLOSED;
+            endSubscription();
             pause();
         } else if (header.hasOpened()) {
             opened(header.getOpened());
@@ -469,7 +476,7 @@ final class FetcherSlot {
 
     private void unsubscribe(boolean failed) {
         boolean following = state == State.FOLLOWING;
-        state = State.CLOSED;
+        endSubscription();
         if (!following) {
             return; // the leader's answer already ended the subscription
         }
@@ -495,11 +502,15 @@ final class FetcherSlot {
             return Optional.empty();
         }
         Optional<Vouched> now = Optional.of(target.vouched());
-        if (now.get().subscription() != subscription || now.equals(acknowledged)) {
+        if (now.get().subscription() != subscription) {
+            return Optional.empty();
+        }
+        long servedBytes = target.takeServedBytes();
+        if (servedBytes == 0 && now.equals(acknowledged)) {
             return Optional.empty();
         }
         acknowledged = now;
-        return now.map(vouched -> SubscriptionTranslator.toProto(number, vouched));
+        return now.map(vouched -> SubscriptionTranslator.toProto(number, vouched, servedBytes));
     }
 
     // The end

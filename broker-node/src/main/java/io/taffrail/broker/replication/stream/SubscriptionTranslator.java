@@ -61,13 +61,14 @@ final class SubscriptionTranslator {
                 open.getTombstoneHorizon());
     }
 
-    static SubscriptionAck toProto(int slot, Vouched vouched) {
+    static SubscriptionAck toProto(int slot, Vouched vouched, long servedBytes) {
         return SubscriptionAck.newBuilder()
                 .setSlot(slot)
                 .setSubscription(vouched.subscription())
                 .setAcknowledgedOffset(vouched.offset())
                 .setLogStartOffset(vouched.logStartOffset())
                 .setCompactedOffset(vouched.compactedOffset())
+                .setServedBytes(servedBytes)
                 .build();
     }
 
@@ -126,7 +127,8 @@ final class SubscriptionTranslator {
                         .setSlot(slot)
                         .setSubscription(subscription)
                         .setLogStartOffset(marks.logStartOffset())
-                        .setTombstoneHorizon(marks.tombstoneHorizon());
+                        .setTombstoneHorizon(marks.tombstoneHorizon())
+                        .setStableOffset(marks.stableOffset());
         marks.highWatermark().ifPresent(proto::setHighWatermark);
         return proto.build();
     }
@@ -137,6 +139,7 @@ final class SubscriptionTranslator {
                         ? OptionalLong.of(proto.getHighWatermark())
                         : OptionalLong.empty(),
                 proto.getLogStartOffset(),
-                proto.getTombstoneHorizon());
+                proto.getTombstoneHorizon(),
+                proto.getStableOffset());
     }
 }

@@ -209,8 +209,12 @@ final class LogSource implements ReplicationSource {
         }
 
         @Override
+        public void served(long bytes) {}
+
+        @Override
         public ReplicaMarks marks() {
-            return new ReplicaMarks(OptionalLong.of(log.highWatermark()), log.logStartOffset(), 0);
+            return new ReplicaMarks(
+                    OptionalLong.of(log.highWatermark()), log.logStartOffset(), 0, 0);
         }
 
         @Override

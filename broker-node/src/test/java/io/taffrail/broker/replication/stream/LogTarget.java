@@ -295,4 +295,12 @@ final class LogTarget implements ReplicationTarget, LogListener {
             callers.decrementAndGet();
         }
     }
+
+    @Override
+    public void unsubscribed(long number) {}
+
+    @Override
+    public long takeServedBytes() {
+        return 0;
+    }
 }

@@ -207,7 +207,7 @@ class ReplicaFetcherTest {
         call.marks(open.toBuilder().setSubscription(open.getSubscription() - 1).build(), 7, 0);
         call.marks(open, 9, 0);
         await("marks arrive", () -> !target.marks().isEmpty());
-        assertThat(target.marks()).containsExactly(new ReplicaMarks(OptionalLong.of(9), 0, 0));
+        assertThat(target.marks()).containsExactly(new ReplicaMarks(OptionalLong.of(9), 0, 0, 0));
     }
 
     @Test

@@ -15,15 +15,19 @@ import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 
 /**
- * Slot for a partition that this broker leads. All methods but {@link #wake} belong to the stream's
+ * Slot that reads a replica on this broker. All methods but {@link #wake} belong to the stream's
  * thread.
  */
-final class LeaderFetchSlot implements FetchSlot {
+final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
+    private static final long READ_PATIENCE_NANOS = Duration.ofMillis(1_500).toNanos();
+
     private final int number;
     private final FetchOpen open;
     private final FetchParts parts;
@@ -43,6 +47,7 @@ final class LeaderFetchSlot implements FetchSlot {
     private int announcedPartitions;
     private boolean reading; // on another thread
     private long readBeganNanos;
+    private volatile boolean awaitsDisk;
     private boolean changedMeanwhile; // since that read or the search began
     private boolean progressDue;
     private Optional<PartitionEnds> sentEnds = Optional.empty();
@@ -53,7 +58,7 @@ final class LeaderFetchSlot implements FetchSlot {
      *
      * @throws RefusedException if the client's request is invalid
      */
-    LeaderFetchSlot(int number, FetchOpen open, FetchParts parts, Owner owner)
+    LocalFetchSlot(int number, FetchOpen open, FetchParts parts, Owner owner)
             throws RefusedException {
         FetchLimits limits = parts.services().limits();
         this.number = number;
@@ -70,29 +75,50 @@ final class LeaderFetchSlot implements FetchSlot {
         return number;
     }
 
-    /** Looks for the partition's leader. */
-    void open() {
+    /**
+     * Looks for the partition's leader.
+     *
+     * @param ledElsewhere called with the leader and the unused credit if another slot must take
+     *     this one's place
+     */
+    void open(BiConsumer<PartitionLookup.Elsewhere, Credit> ledElsewhere) {
         var unused =
                 environment()
                         .partitions()
                         .find(terms.query())
-                        .thenAccept(lookup -> parts.stream().later(() -> found(lookup)));
+                        .thenAccept(
+                                lookup -> parts.stream().later(() -> found(lookup, ledElsewhere)));
     }
 
-    private void found(PartitionLookup found) {
+    /** Reads a follower's log, from an offset that the leader has accepted (P28). */
+    void continueAt(ReadableLog follower, long offset, int knownPartitions) {
+        nextOffset = offset;
+        announcedPartitions = knownPartitions;
+        lastSentNanos = nanoTime();
+        started = true;
+        use(follower);
+    }
+
+    private void use(ReadableLog found) {
+        log = found;
+        subscription = log.subscribe(this::wake); // before the first read
+        ready();
+    }
+
+    private void found(
+            PartitionLookup found, BiConsumer<PartitionLookup.Elsewhere, Credit> ledElsewhere) {
         if (ended) {
             return;
         }
-        PartitionLookup lookup = found.withForwarding(terms.mayForward());
+        PartitionLookup lookup =
+                found.withForwarding(terms.mayForward() || open.getAllowFollower());
         if (lookup instanceof PartitionLookup.Failed failed) {
             fail(failed.failure());
         } else if (lookup instanceof PartitionLookup.Elsewhere elsewhere) {
             release();
-            owner.onLedElsewhere(this, open, credit.asDemand(), elsewhere);
+            ledElsewhere.accept(elsewhere, credit);
         } else {
-            log = ReadableLog.of((PartitionLookup.Here) lookup, open.getIsolation());
-            subscription = log.subscribe(this::wake); // before the first read
-            ready();
+            use(ReadableLog.of((PartitionLookup.Here) lookup, open.getIsolation()));
         }
     }
 
@@ -140,6 +166,11 @@ final class LeaderFetchSlot implements FetchSlot {
     }
 
     @Override
+    public boolean isStalled(long nowNanos) {
+        return awaitsDisk && nowNanos - readBeganNanos > READ_PATIENCE_NANOS;
+    }
+
+    @Override
     public boolean step() {
         if (ended || log == null) {
             return false;
@@ -151,7 +182,7 @@ final class LeaderFetchSlot implements FetchSlot {
         if (!started) {
             return start();
         }
-        if (announcedPartitions != log.partitionCount()) {
+        if (announcedPartitions < log.partitionCount()) {
             announce();
             return true;
         }
@@ -239,11 +270,18 @@ final class LeaderFetchSlot implements FetchSlot {
             return take(reads.of(plan, recent.get()), charge);
         }
         reading = true;
+        awaitsDisk = true;
         changedMeanwhile = false;
         CompletableFuture<ReadOutcome> read = reads.read(log, plan, inMemory, charge);
         parts.pump()
                 .deliverWhenDone(
-                        this, inMemory, read.thenApply(outcome -> new Finished(outcome, charge)));
+                        this,
+                        inMemory,
+                        read.thenApply(
+                                outcome -> {
+                                    awaitsDisk = false;
+                                    return new Finished(outcome, charge);
+                                }));
         return false;
     }
 
@@ -263,9 +301,10 @@ final class LeaderFetchSlot implements FetchSlot {
         @Override
         public boolean deliver() {
             reading = false;
-            if (ended) {
+            // After the end of the epoch, the read may have found entries of another one.
+            if (ended || log.ended().isPresent()) {
                 discard();
-                return false;
+                return !ended;
             }
             return take(outcome, charge) || changedMeanwhile;
         }
@@ -371,11 +410,6 @@ final class LeaderFetchSlot implements FetchSlot {
     private boolean fail(LogFailure failure) {
         end(StatusTranslator.toStatus(failure));
         return false;
-    }
-
-    @Override
-    public void close() {
-        end(Failures.OK);
     }
 
     @Override

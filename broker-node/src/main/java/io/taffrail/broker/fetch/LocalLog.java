@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.PartitionLeader;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.fetch.ReadableLog.Encoding;
+import io.taffrail.broker.fetch.ReadableLog.Search;
+import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.replication.ReadableReplica;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
@@ -30,9 +33,9 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Log of a partition that this broker leads, as its readers see it. Thread-safe. */
-final class LeaderLog implements ReadableLog {
-    private static final Logger LOG = LoggerFactory.getLogger(LeaderLog.class);
+/** Log of a replica on this broker, as its readers see it. Thread-safe. */
+final class LocalLog implements ReadableLog {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalLog.class);
 
     /**
      * Maximum number of attempts. A slice is revoked if its reader was too slow or the log was
@@ -42,7 +45,7 @@ final class LeaderLog implements ReadableLog {
 
     private static final int COUNTED_BYTES_AT_ONCE = 64 << 10;
 
-    private final PartitionLeader leader;
+    private final ReadableReplica replica;
     private final boolean committedOnly;
 
     /**
@@ -50,56 +53,67 @@ final class LeaderLog implements ReadableLog {
      *
      * @param committedOnly whether records of open and aborted transactions are hidden
      */
-    LeaderLog(PartitionLookup.Here here, boolean committedOnly) {
-        this.leader = here.leader();
+    LocalLog(ReadableReplica replica, boolean committedOnly) {
+        this.replica = replica;
         this.committedOnly = committedOnly;
+    }
+
+    static Optional<ReadableLog> ofFollower(
+            Partitions partitions, TopicPartition partition, int leaderEpoch, Isolation isolation) {
+        return partitions
+                .servingFollower(partition, leaderEpoch)
+                .map(
+                        follower ->
+                                new LocalLog(
+                                        follower,
+                                        isolation != Isolation.ISOLATION_READ_UNCOMMITTED));
     }
 
     @Override
     public TopicPartition partition() {
-        return leader.partition();
+        return replica.partition();
     }
 
     @Override
     public int leaderEpoch() {
-        return leader.leaderEpoch();
+        return replica.leaderEpoch();
     }
 
     @Override
     public LogConfig config() {
-        return leader.config();
+        return replica.config();
     }
 
     @Override
     public int partitionCount() {
-        return leader.partitionCount();
+        return replica.partitionCount();
     }
 
     @Override
     public Optional<LogFailure> ended() {
-        return leader.ended();
+        return replica.ended();
     }
 
     @Override
     public Subscription subscribe(Runnable listener) {
-        return leader.subscribe(listener);
+        return replica.subscribe(listener);
     }
 
     @Override
     public LogQueues queues() {
-        return leader.queues();
+        return replica.queues();
     }
 
     @Override
     public void onServed(long bytes) {
-        leader.traffic().onServed(bytes);
+        replica.traffic().onServed(bytes);
     }
 
     // Offsets and epochs
 
     @Override
     public long logStartOffset() {
-        return leader.logStartOffset();
+        return replica.logStartOffset();
     }
 
     @Override
@@ -113,8 +127,8 @@ final class LeaderLog implements ReadableLog {
     @Override
     public Optional<PartitionEnds> ends() {
         // In this order, the stable offset cannot be above the high watermark.
-        Optional<Visibility> stable = leader.visibility();
-        OptionalLong highWatermark = leader.highWatermark();
+        Optional<Visibility> stable = replica.visibility();
+        OptionalLong highWatermark = replica.highWatermark();
         return stable.map(Visibility::endOffset)
                 .map(
                         offset ->
@@ -127,13 +141,13 @@ final class LeaderLog implements ReadableLog {
     /** Returns what is visible now, or empty while the high watermark is not known (P13). */
     private Optional<Visibility> visibility() {
         if (committedOnly) {
-            return leader.visibility()
+            return replica.visibility()
                     .map(
                             visible ->
                                     new Visibility(
                                             withLostEnd(visible.endOffset()), visible.aborted()));
         }
-        OptionalLong highWatermark = leader.highWatermark();
+        OptionalLong highWatermark = replica.highWatermark();
         return highWatermark.isPresent()
                 ? Optional.of(Visibility.allBelow(withLostEnd(highWatermark.getAsLong())))
                 : Optional.empty();
@@ -145,8 +159,8 @@ final class LeaderLog implements ReadableLog {
      */
     private long withLostEnd(long endOffset) {
         long end = endOffset;
-        for (DamagedRange range : leader.damage()) {
-            if (endOffset == leader.logEndOffset()) {
+        for (DamagedRange range : replica.damage()) {
+            if (endOffset == replica.logEndOffset()) {
                 end = Math.max(end, range.endOffset());
             }
         }
@@ -160,16 +174,16 @@ final class LeaderLog implements ReadableLog {
 
     @Override
     public OptionalInt epochOf(long offset) {
-        return leader.epochOf(offset);
+        return replica.epochOf(offset);
     }
 
     @Override
     public Optional<OffsetAndEpoch> endOfEpoch(int epoch) {
-        if (leader.mayLackEntriesOf(epoch)) {
+        if (replica.mayLackEntriesOf(epoch)) {
             return Optional.empty();
         }
         return Optional.of(
-                leader.endOfEpoch(epoch)
+                replica.endOfEpoch(epoch)
                         .orElseGet(() -> new OffsetAndEpoch(logStartOffset(), epoch)));
     }
 
@@ -180,11 +194,11 @@ final class LeaderLog implements ReadableLog {
         }
         Optional<LogFailure> truncated = truncatedBelow(at);
         if (truncated.isPresent()) {
-            return leader.mayLackEntriesOf(at.leaderEpoch().getAsInt())
+            return replica.mayLackEntriesOf(at.leaderEpoch().getAsInt())
                     ? new Start.NotYet()
                     : new Start.Refused(truncated.get());
         }
-        return at.offset() > withLostEnd(leader.logEndOffset())
+        return at.offset() > withLostEnd(replica.logEndOffset())
                 ? new Start.Refused(missing(at.offset()))
                 : new Start.At(at.offset());
     }
@@ -195,10 +209,10 @@ final class LeaderLog implements ReadableLog {
             return Optional.empty();
         }
         int epoch = at.leaderEpoch().getAsInt();
-        Optional<OffsetAndEpoch> end = leader.endOfEpoch(epoch);
+        Optional<OffsetAndEpoch> end = replica.endOfEpoch(epoch);
         // Without an epoch that old, the log begins after the client's epoch, and the client may
         // still be able to continue from here.
-        long endOffset = end.map(OffsetAndEpoch::offset).orElse(leader.logStartOffset());
+        long endOffset = end.map(OffsetAndEpoch::offset).orElse(replica.logStartOffset());
         if (at.offset() <= withLostEnd(endOffset)) {
             return Optional.empty();
         }
@@ -208,7 +222,7 @@ final class LeaderLog implements ReadableLog {
                                 ("the log of %s was truncated: leader epoch %d ends at offset %d,"
                                                 + " but the client has read up to offset %d")
                                         .formatted(
-                                                leader.partition(), epoch, endOffset, at.offset()))
+                                                replica.partition(), epoch, endOffset, at.offset()))
                         .with("diverging_offset", endOffset);
         return Optional.of(
                 end.isPresent()
@@ -223,11 +237,11 @@ final class LeaderLog implements ReadableLog {
                                 LogError.OFFSET_OUT_OF_RANGE,
                                 "%s has no offset %d: its log starts at %d and ends at %d"
                                         .formatted(
-                                                leader.partition(),
+                                                replica.partition(),
                                                 offset,
-                                                leader.logStartOffset(),
-                                                leader.logEndOffset()))
-                        .with("log_start_offset", leader.logStartOffset());
+                                                replica.logStartOffset(),
+                                                replica.logEndOffset()))
+                        .with("log_start_offset", replica.logStartOffset());
         return visibility()
                 .map(visible -> failure.with("high_watermark", visible.endOffset()))
                 .orElse(failure);
@@ -238,7 +252,7 @@ final class LeaderLog implements ReadableLog {
     @Override
     public Optional<Recent> readRecent(long fromOffset, int maxBytes) {
         Visibility visible = visibleNow();
-        return leader.readRecent(fromOffset, visible.endOffset(), maxBytes)
+        return replica.readRecent(fromOffset, visible.endOffset(), maxBytes)
                 .map(recent -> new Recent(recent.entries(), visible.aborted()));
     }
 
@@ -281,11 +295,12 @@ final class LeaderLog implements ReadableLog {
     /** Reads again if the encoding meets damage, so that the log confirms and reports it (P19). */
     private ReadOutcome readIntact(ReadPlan plan, Visibility visible, Encoding encoding)
             throws IOException {
-        LogReadResult result = leader.read(plan.fromOffset(), visible.endOffset(), plan.maxBytes());
+        LogReadResult result =
+                replica.read(plan.fromOffset(), visible.endOffset(), plan.maxBytes());
         ReadOutcome outcome = encode(result, plan, visible, encoding);
         if (outcome instanceof ReadOutcome.Failed failed
                 && failed.failure().error() == LogError.CORRUPT_LOG) {
-            result = leader.readVerified(plan.fromOffset(), visible.endOffset(), plan.maxBytes());
+            result = replica.readVerified(plan.fromOffset(), visible.endOffset(), plan.maxBytes());
             return encode(result, plan, visible, encoding);
         }
         return outcome;
@@ -293,7 +308,7 @@ final class LeaderLog implements ReadableLog {
 
     /** Replaces CORRUPT_LOG, which is final for clients, if another replica has the records. */
     private LogFailure forClient(LogFailure failure) {
-        return failure.error() == LogError.CORRUPT_LOG && leader.yieldsToSoundReplica()
+        return failure.error() == LogError.CORRUPT_LOG && replica.yieldsToSoundReplica()
                 ? Failures.awaitsSoundLeader(failure)
                 : ended().orElse(failure);
     }
@@ -330,12 +345,12 @@ final class LeaderLog implements ReadableLog {
 
     @Override
     public CompletableFuture<Search> findByTime(long timestampMs, Executor disk) {
-        return find(visible -> leader.offsetOfTime(timestampMs, visible), disk);
+        return find(visible -> replica.offsetOfTime(timestampMs, visible), disk);
     }
 
     @Override
     public CompletableFuture<Search> findHighestTime(Executor disk) {
-        return find(leader::offsetOfHighestTime, disk);
+        return find(replica::offsetOfHighestTime, disk);
     }
 
     @Override
@@ -372,8 +387,8 @@ final class LeaderLog implements ReadableLog {
     /** Fails at damage only if the next leader can count, so that the last copy stays readable. */
     private Optional<ByteBuffer> entriesFrom(long offset, Visibility visible) throws IOException {
         LogReadResult result =
-                leader.readVerified(offset, visible.endOffset(), COUNTED_BYTES_AT_ONCE);
-        if (result instanceof LogReadResult.Damaged damaged && leader.yieldsToSoundReplica()) {
+                replica.readVerified(offset, visible.endOffset(), COUNTED_BYTES_AT_ONCE);
+        if (result instanceof LogReadResult.Damaged damaged && replica.yieldsToSoundReplica()) {
             throw failure(damaged);
         }
         if (result instanceof LogSlice slice) {
@@ -420,9 +435,9 @@ final class LeaderLog implements ReadableLog {
      * @throws IOException if the log cannot be read, or is damaged
      */
     private Optional<TimedOffset> recordFrom(long offset, Visibility visible) throws IOException {
-        long from = Math.max(offset, leader.logStartOffset());
+        long from = Math.max(offset, replica.logStartOffset());
         while (from < visible.endOffset()) {
-            LogReadResult result = leader.readVerified(from, visible.endOffset(), 1); // one batch
+            LogReadResult result = replica.readVerified(from, visible.endOffset(), 1); // one batch
             if (result instanceof LogReadResult.Damaged damaged) {
                 throw failure(damaged);
             }

@@ -1,0 +1,331 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.fetch;
+
+import com.google.rpc.Code;
+import com.google.rpc.Status;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.Demand;
+import io.taffrail.api.v1.FetchOpen;
+import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.Opened;
+import io.taffrail.api.v1.Routing;
+import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.Subscription;
+import io.taffrail.broker.fetch.NearbyReplicas.Neighbour;
+import io.taffrail.broker.forward.FetchLink;
+import io.taffrail.broker.forward.FetchLinks;
+import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.model.RefusedException;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Slot for a partition that another broker leads. Reads the nearest replica that serves, and moves
+ * between replicas without the client noticing (P29). The start and all errors come from the leader
+ * (P28). Ends with the leadership (P14). On the stream's thread.
+ */
+final class RoutedFetchSlot implements FetchSlot {
+    private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(250).toNanos();
+    private static final long LONGEST_PAUSE_NANOS = Duration.ofSeconds(30).toNanos();
+    private static final Demand NO_CREDIT = Demand.newBuilder().setBytes(0).build();
+
+    /** Replica that the slot reads at present. */
+    private sealed interface Route {
+        SlotSource source();
+    }
+
+    /** The leader finds the start, and has no credit for records. */
+    private record Starting(SlotSource source) implements Route {}
+
+    private record AtLeader(SlotSource source) implements Route {}
+
+    private record AtNeighbour(SlotSource source, Neighbour broker) implements Route {}
+
+    private record AtOwn(LocalFetchSlot source) implements Route {}
+
+    private final int number;
+    private final FetchOpen open;
+    private final Credit credit;
+    private final Elsewhere leader;
+    private final FetchLinks links;
+    private final FetchParts parts;
+    private final Owner owner;
+    private final ReportedState reported = new ReportedState();
+    private Subscription leadership = () -> {};
+    private Route route; // null before the first and between two
+    private Credit sourceCredit; // above the client's while that is in debt from a former source
+    private Optional<SlotSource> lastOwn = Optional.empty();
+    private long pauseNanos; // after the last return from a follower
+    private long returnedNanos;
+    private boolean creditIsFinal;
+    private boolean ended;
+
+    RoutedFetchSlot(
+            int number,
+            FetchOpen open,
+            Credit credit,
+            Elsewhere leader,
+            FetchLinks links,
+            FetchParts parts,
+            Owner owner) {
+        this.number = number;
+        this.open = open;
+        this.credit = credit;
+        this.leader = leader;
+        this.links = links;
+        this.parts = parts.withResponses(response -> pass(response, parts));
+        this.owner = owner;
+    }
+
+    @Override
+    public int number() {
+        return number;
+    }
+
+    void open() {
+        leadership =
+                parts.services()
+                        .environment()
+                        .forwarding()
+                        .whenOver(
+                                leader,
+                                why ->
+                                        parts.stream()
+                                                .later(() -> end(StatusTranslator.toStatus(why))));
+        if (ownLog().isPresent()) {
+            route = new Starting(openAtLeader(leaveSource().setDemand(NO_CREDIT)));
+        } else {
+            readElsewhere();
+        }
+    }
+
+    // Choice of the replica
+
+    private boolean mayForward() {
+        return open.getRouting() != Routing.ROUTING_DIRECT_ONLY;
+    }
+
+    /** Returns no log while a former read of it hangs, because each such read holds memory. */
+    private Optional<ReadableLog> ownLog() {
+        if (lastOwn.filter(former -> former.isStalled(nanoTime())).isPresent()) {
+            return Optional.empty();
+        }
+        int epoch = reported.opened().map(Opened::getLeaderEpoch).orElse(leader.leaderEpoch());
+        return parts.services().nearby().own(leader.partition(), epoch, open.getIsolation());
+    }
+
+    private Optional<Neighbour> neighbour() {
+        return mayForward()
+                ? parts.services().nearby().inRack(leader.partition())
+                : Optional.empty();
+    }
+
+    private void moveNearer() {
+        boolean pauses = pauseNanos > 0 && nanoTime() - returnedNanos < pauseNanos;
+        if (ended || route instanceof AtOwn || reported.opened().isEmpty() || pauses) {
+            return;
+        }
+        Optional<ReadableLog> own = ownLog();
+        if (own.isPresent()) {
+            readOwn(own.get());
+        } else if (route instanceof Starting) {
+            readElsewhere();
+        } else if (route instanceof AtLeader) {
+            neighbour().ifPresent(this::readAt);
+        }
+    }
+
+    /** Leaves a follower, and stays away longer if that happens often. */
+    private void returnToLeader() {
+        boolean again = pauseNanos > 0 && nanoTime() - returnedNanos < 2 * LONGEST_PAUSE_NANOS;
+        pauseNanos = again ? Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS) : FIRST_PAUSE_NANOS;
+        returnedNanos = nanoTime();
+        readAtLeader();
+    }
+
+    private void readElsewhere() {
+        neighbour().ifPresentOrElse(this::readAt, this::readAtLeader);
+    }
+
+    private void readAtLeader() {
+        if (mayForward()) {
+            route = new AtLeader(openAtLeader(leaveSource()));
+        } else {
+            end(StatusTranslator.toStatus(leader.notLeader()));
+        }
+    }
+
+    private void readAt(Neighbour broker) {
+        route =
+                new AtNeighbour(
+                        openAt(
+                                links.to(broker.brokerId(), broker.address()),
+                                leaveSource().setAllowFollower(true)),
+                        broker);
+    }
+
+    private void readOwn(ReadableLog log) {
+        LocalFetchSlot slot;
+        try {
+            slot =
+                    new LocalFetchSlot(
+                            number,
+                            leaveSource().build(),
+                            parts,
+                            (source, last) -> onSourceEnd(last));
+        } catch (RefusedException e) {
+            throw new IllegalStateException("options that were valid are refused", e);
+        }
+        route = new AtOwn(slot);
+        lastOwn = Optional.of(slot);
+        slot.continueAt(
+                log,
+                reported.next().getOffset(),
+                reported.opened().orElseThrow().getPartitionCount());
+    }
+
+    /**
+     * Opens a slot that only a leader accepts, so that brokers with different metadata form no
+     * loop.
+     */
+    private SlotSource openAtLeader(FetchOpen.Builder request) {
+        return openAt(
+                links.to(leader.leaderId(), leader.leaderAddress()),
+                request.setAllowFollower(false));
+    }
+
+    private SlotSource openAt(FetchLink link, FetchOpen.Builder request) {
+        ForwardedFetchSlot slot = new ForwardedFetchSlot(number, link, parts, this::onSourceEnd);
+        slot.open(request.build(), leader);
+        return slot;
+    }
+
+    /**
+     * Drops the present source with its responses in flight. Returns the request with which the
+     * next one continues.
+     */
+    private FetchOpen.Builder leaveSource() {
+        releaseSource();
+        sourceCredit = credit.withoutDebt();
+        FetchOpen.Builder request = open.toBuilder();
+        if (open.hasDemand()) {
+            request.setDemand(sourceCredit.asDemand());
+        }
+        if (reported.opened().isPresent()) {
+            request.setStart(StartPosition.newBuilder().setPosition(reported.next()));
+        }
+        return request;
+    }
+
+    private void releaseSource() {
+        if (route != null) {
+            route.source().release();
+            route = null;
+        }
+    }
+
+    // Events of the source
+
+    private void pass(StreamResponse response, FetchParts client) {
+        FetchResponse header = corrected((FetchResponse) response.header());
+        credit.spend(header.getCostBytes(), header.getCostRecords());
+        sourceCredit.spend(header.getCostBytes(), header.getCostRecords());
+        if (route instanceof AtOwn) {
+            parts.services().observer().servedByFollower(header.getCostBytes());
+        }
+        client.responses().accept(response.withHeader(header)); // may close this slot
+        endIfCreditIsSpent();
+        moveNearer();
+    }
+
+    private FetchResponse corrected(FetchResponse header) {
+        return route instanceof AtOwn
+                ? reported.fromOwnFollower(header)
+                : reported.fromOtherBroker(header);
+    }
+
+    private void onSourceEnd(FetchResponse last) {
+        if (last.getClosed().getCode() != Code.OK_VALUE && isAtFollower()) {
+            returnToLeader();
+        } else if (last.hasNext()) {
+            finish(corrected(last));
+        } else {
+            end(last.getClosed());
+        }
+    }
+
+    private boolean isAtFollower() {
+        return route instanceof AtOwn || route instanceof AtNeighbour;
+    }
+
+    // Events of the stream
+
+    @Override
+    public void grant(Demand demand) throws RefusedException {
+        credit.grant("demand", demand);
+        if (!(route instanceof Starting)) {
+            Demand surplus = credit.surplusOver(sourceCredit);
+            sourceCredit.grant("demand", surplus);
+            route.source().grant(surplus);
+        }
+    }
+
+    @Override
+    public void onHalfClose() {
+        creditIsFinal = true;
+        endIfCreditIsSpent();
+    }
+
+    private void endIfCreditIsSpent() {
+        if (creditIsFinal && reported.opened().isPresent() && !credit.isPositive()) {
+            end(Failures.OK);
+        }
+    }
+
+    /** Returns whether the client has chosen this follower, and leaves it after a short silence. */
+    boolean owesHeartbeats() {
+        return route instanceof AtOwn && !mayForward();
+    }
+
+    @Override
+    public void onTick(long nowNanos, long quietNanos) {
+        if (isAtFollower() && route.source().isStalled(nowNanos)) {
+            if (route instanceof AtNeighbour silent) {
+                parts.services().nearby().avoid(silent.broker());
+            }
+            returnToLeader();
+        } else if (route instanceof AtOwn own) {
+            own.source().onTick(nowNanos, quietNanos);
+        } else if (route instanceof Starting && !mayForward() && ownLog().isEmpty()) {
+            returnToLeader(); // which this broker may be unable to reach
+        } else {
+            moveNearer();
+        }
+    }
+
+    // The end
+
+    @Override
+    public void end(Status why) {
+        finish(reported.toResponse().setSlot(number).setClosed(why).build());
+    }
+
+    private void finish(FetchResponse last) {
+        if (!ended) {
+            release();
+            owner.onEnd(this, last);
+        }
+    }
+
+    @Override
+    public void release() {
+        ended = true;
+        leadership.close();
+        releaseSource();
+    }
+
+    private long nanoTime() {
+        return parts.services().environment().clock().nanoTime();
+    }
+}
