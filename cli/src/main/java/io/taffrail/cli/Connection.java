@@ -38,7 +38,9 @@ public final class Connection {
 
     /** Returns the settings with which {@link #open()} connects. */
     public ClientSettings settings() {
-        return settings(bootstrap()).withCredentials(options.credentials());
+        return settings(bootstrap())
+                .withCredentials(options.credentials())
+                .withRack(options.rack());
     }
 
     /** Makes one admin call with a new client, and waits for its result. */

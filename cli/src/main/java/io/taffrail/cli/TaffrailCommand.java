@@ -157,6 +157,10 @@ final class TaffrailCommand {
                 .or(profile().credentials());
     }
 
+    String rack() {
+        return profile().rack();
+    }
+
     private synchronized ClientProfile profile() {
         if (loaded == null) {
             Optional<String> addresses =

@@ -14,11 +14,17 @@ import java.util.function.Function;
  * name, as the command line reads them. See {@code docs/security.md}.
  *
  * @param bootstrap addresses of brokers, {@code host:port,host:port,…}
+ * @param rack see {@link ClientSettings#rack}
  */
-public record ClientProfile(String bootstrap, Credentials credentials) {
+public record ClientProfile(String bootstrap, Credentials credentials, String rack) {
     private static final String DEFAULT = "default";
     private static final String FILE_VARIABLE = "TAFFRAIL_CLIENT_CONFIG";
     private static final String PROFILE_VARIABLE = "TAFFRAIL_PROFILE";
+
+    /** Creates a profile without a rack. */
+    public ClientProfile(String bootstrap, Credentials credentials) {
+        this(bootstrap, credentials, "");
+    }
 
     /**
      * Reads a profile. Variables count before the file, unless the caller names a profile: then
@@ -69,7 +75,8 @@ public record ClientProfile(String bootstrap, Credentials credentials) {
         return new ClientProfile(
                 address,
                 credentials(key -> variable(overrides, variableOf(key)).map(Path::of))
-                        .or(credentials(key -> Optional.ofNullable(stored.get(key)).map(resolve))));
+                        .or(credentials(key -> Optional.ofNullable(stored.get(key)).map(resolve))),
+                variable(overrides, variableOf("rack")).orElse(stored.getOrDefault("rack", "")));
     }
 
     private static String address(ClientProfileFile file, String name) {
@@ -120,7 +127,7 @@ public record ClientProfile(String bootstrap, Credentials credentials) {
 
     /** Returns default settings for this profile. */
     public ClientSettings settings() {
-        return ClientSettings.of(bootstrap).withCredentials(credentials);
+        return ClientSettings.of(bootstrap).withCredentials(credentials).withRack(rack);
     }
 
     /**

@@ -29,7 +29,7 @@ import org.yaml.snakeyaml.resolver.Resolver;
 /** Contents of a file with profiles. Each mistake in it is an {@link IllegalArgumentException}. */
 final class ClientProfileFile {
     private static final List<String> KEYS =
-            List.of("bootstrap", "tls-ca", "tls-cert", "tls-key", "token-file");
+            List.of("bootstrap", "tls-ca", "tls-cert", "tls-key", "token-file", "rack");
 
     private final Path path;
     private final Map<String, Map<?, ?>> profiles = new TreeMap<>();
@@ -91,17 +91,20 @@ final class ClientProfileFile {
         if ((items.size() > 1 && !isAddress)
                 || !items.stream().allMatch(item -> item == null || item instanceof String)) {
             throw new IllegalArgumentException(
-                    "%s, profile '%s': %s must be %s"
-                            .formatted(
-                                    path,
-                                    name,
-                                    key,
-                                    isAddress ? "host:port or a list of these" : "one path"));
+                    "%s, profile '%s': %s must be %s".formatted(path, name, key, expected(key)));
         }
         return items.stream()
                 .filter(Objects::nonNull)
                 .map(Object::toString)
                 .collect(Collectors.joining(","));
+    }
+
+    private static String expected(String key) {
+        return switch (key) {
+            case "bootstrap" -> "host:port or a list of these";
+            case "rack" -> "one name";
+            default -> "one path";
+        };
     }
 
     private Map<?, ?> mapping(Object value) {

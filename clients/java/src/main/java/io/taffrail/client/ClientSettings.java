@@ -31,6 +31,8 @@ import java.util.regex.Pattern;
  *     producers buffer, and polls return no records.
  * @param exitTimeout time that the end of the JVM waits for the records of producers that are still
  *     open; default 10 s. Zero registers no shutdown hook.
+ * @param rack rack or zone of this client, as in the setting {@code rack} of brokers; default
+ *     empty, for none. Consumers read from an in-sync replica there.
  */
 public record ClientSettings(
         List<HostPort> bootstrap,
@@ -41,9 +43,11 @@ public record ClientSettings(
         Credentials credentials,
         Optional<String> clusterId,
         boolean waitForBroker,
-        Duration exitTimeout) {
+        Duration exitTimeout,
+        String rack) {
     private static final Pattern UUID =
             Pattern.compile("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}");
+    private static final int MAX_RACK_LENGTH = 255;
     private static final Duration LEAST_KEEP_ALIVE = Duration.ofSeconds(10);
 
     public ClientSettings {
@@ -58,6 +62,11 @@ public record ClientSettings(
         }
         clusterId = clusterId.map(id -> id.toLowerCase(Locale.ROOT));
         Objects.requireNonNull(credentials, "credentials");
+        if (rack.length() > MAX_RACK_LENGTH) {
+            throw new IllegalArgumentException(
+                    "rack has %d characters, but at most %d are allowed"
+                            .formatted(rack.length(), MAX_RACK_LENGTH));
+        }
         Positive.checkNotNegative("exitTimeout", exitTimeout);
         Positive.check("connectTimeout", connectTimeout);
         Positive.check("requestTimeout", requestTimeout);
@@ -71,7 +80,10 @@ public record ClientSettings(
         }
     }
 
-    /** Creates settings with the defaults of {@code waitForBroker} and {@code exitTimeout}. */
+    /**
+     * Creates settings with the defaults of {@code waitForBroker}, {@code exitTimeout} and {@code
+     * rack}.
+     */
     public ClientSettings(
             List<HostPort> bootstrap,
             String clientId,
@@ -89,7 +101,8 @@ public record ClientSettings(
                 credentials,
                 clusterId,
                 true,
-                Duration.ofSeconds(10));
+                Duration.ofSeconds(10),
+                "");
     }
 
     /** Creates settings without a cluster id. */
@@ -145,7 +158,8 @@ public record ClientSettings(
                 credentials,
                 clusterId,
                 waitForBroker,
-                exitTimeout);
+                exitTimeout,
+                rack);
     }
 
     public ClientSettings withConnectTimeout(Duration value) {
@@ -158,7 +172,8 @@ public record ClientSettings(
                 credentials,
                 clusterId,
                 waitForBroker,
-                exitTimeout);
+                exitTimeout,
+                rack);
     }
 
     public ClientSettings withRequestTimeout(Duration value) {
@@ -171,7 +186,8 @@ public record ClientSettings(
                 credentials,
                 clusterId,
                 waitForBroker,
-                exitTimeout);
+                exitTimeout,
+                rack);
     }
 
     public ClientSettings withKeepAlive(Duration value) {
@@ -184,7 +200,8 @@ public record ClientSettings(
                 credentials,
                 clusterId,
                 waitForBroker,
-                exitTimeout);
+                exitTimeout,
+                rack);
     }
 
     public ClientSettings withCredentials(Credentials value) {
@@ -197,7 +214,8 @@ public record ClientSettings(
                 value,
                 clusterId,
                 waitForBroker,
-                exitTimeout);
+                exitTimeout,
+                rack);
     }
 
     public ClientSettings withClusterId(String value) {
@@ -210,7 +228,8 @@ public record ClientSettings(
                 credentials,
                 Optional.of(value),
                 waitForBroker,
-                exitTimeout);
+                exitTimeout,
+                rack);
     }
 
     public ClientSettings withWaitForBroker(boolean value) {
@@ -223,7 +242,8 @@ public record ClientSettings(
                 credentials,
                 clusterId,
                 value,
-                exitTimeout);
+                exitTimeout,
+                rack);
     }
 
     public ClientSettings withExitTimeout(Duration value) {
@@ -236,6 +256,21 @@ public record ClientSettings(
                 credentials,
                 clusterId,
                 waitForBroker,
+                value,
+                rack);
+    }
+
+    public ClientSettings withRack(String value) {
+        return new ClientSettings(
+                bootstrap,
+                clientId,
+                connectTimeout,
+                requestTimeout,
+                keepAlive,
+                credentials,
+                clusterId,
+                waitForBroker,
+                exitTimeout,
                 value);
     }
 }

@@ -4,6 +4,7 @@ package io.taffrail.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.TopicInfo;
@@ -204,6 +205,36 @@ class FailoverTest {
 
         readUpTo(consumer, read, 20);
         assertThat(read).isEqualTo(values(20));
+    }
+
+    @Test
+    void aConsumerReadsAtTheLeaderWhileItsFollowerRefusesOrHangs() {
+        cluster.createTopic("t", 1);
+        cluster.topic("t").orElseThrow().setNearbyFollower(1);
+        cluster.broker(1)
+                .misdeeds()
+                .closings
+                .add(LogFailure.of(LogError.OFFSET_OUT_OF_RANGE, "it is behind"));
+        Producer producer = producer();
+        awaitAll(send(producer, 0, 10));
+        Consumer consumer = client.newConsumer();
+        consumer.assign(PARTITION, StartFrom.earliest());
+        List<String> read = new ArrayList<>();
+        readUpTo(consumer, read, 10);
+        Conditions.await(
+                "it returns to the follower",
+                () ->
+                        cluster.broker(1).fetchRequests.stream()
+                                        .filter(FetchRequest::hasOpen)
+                                        .count()
+                                >= 2);
+
+        cluster.broker(1).hang();
+        awaitAll(send(producer, 10, 20));
+
+        readUpTo(consumer, read, 20);
+        assertThat(read).isEqualTo(values(20));
+        assertThat(consumer.lastFailure()).isEmpty();
     }
 
     @Test

@@ -59,7 +59,8 @@ class SettingsPagesTest {
         if (name.equals("bootstrap")) {
             return "required";
         }
-        if (List.of(Optional.empty(), Credentials.NONE, AssignmentListener.NONE).contains(value)) {
+        if (List.of(Optional.empty(), "", Credentials.NONE, AssignmentListener.NONE)
+                .contains(value)) {
             return "none";
         }
         if (value instanceof Duration time) {

@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * @param controllers ids of the nodes that vote
  * @param brokers ids of the nodes that hold replicas; a node may have both roles
  * @param relayed whether all connections to nodes go through relays, which can block them
- * @param sets settings of every node, each {@code key=value}
+ * @param sets settings of every node, each {@code key=value}; "{id}" stands for its id
  * @param jvmOptions options of every node's JVM
  */
 public record ClusterOptions(

@@ -160,6 +160,7 @@ public final class ClusterProcesses implements AutoCloseable {
             throws IOException {
         Addresses node = addresses.get(id);
         List<String> sets = new ArrayList<>(options.sets());
+        sets.replaceAll(set -> set.replace("{id}", Integer.toString(id)));
         sets.addAll(more);
         sets.add("node.id=" + id);
         sets.add("roles=" + roles);

@@ -56,7 +56,10 @@ final class FaultyCluster implements AutoCloseable {
 
     private static ClusterOptions options() {
         return ClusterOptions.combined(3)
-                .with("disk.reserve.bytes=30000000", "topic.segment.bytes=4000000");
+                .with(
+                        "disk.reserve.bytes=30000000",
+                        "topic.segment.bytes=4000000",
+                        "rack=zone-{id}");
     }
 
     private static FaultyCluster start(Path folder, ClusterOptions options, Duration interval)

@@ -6,16 +6,20 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import com.google.rpc.Status;
+import io.grpc.CallOptions;
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.ClientCalls;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.CommitRequest;
+import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.GroupPartition;
+import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.GroupState;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.Membership;
@@ -26,9 +30,15 @@ import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.Routing;
+import io.taffrail.client.ClientSettings;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.NewTopic;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.node.groups.TestMember;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -38,12 +48,26 @@ import org.junit.jupiter.api.Test;
  */
 interface ForwardingTests {
     int NODES = 3;
+    String FORWARDED = "taffrail_fetch_forwarded_bytes_total";
 
     FaultyCluster cluster();
 
     @Test
     default void anyBrokerForwardsToTheLeader() throws Exception {
-        String topic = cluster().createTopic("forwarded", 0);
+        // One replica, because a broker that has one forwards no reads.
+        String topic = "forwarded";
+        TaffrailClient.await(
+                cluster()
+                        .observer()
+                        .through(0)
+                        .admin()
+                        .createTopic(
+                                NewTopic.named(topic)
+                                        .withAssignments(
+                                                List.of(List.of(0), List.of(1), List.of(2)))));
+        cluster().awaitInSync(topic);
+        double written = metricOfNode1("taffrail_produce_forwarded_bytes_total");
+        double fetched = metricOfNode1(FORWARDED);
         for (int broker = 0; broker < NODES; broker++) {
             for (int partition = 0; partition < NODES; partition++) {
                 assertThat(append(broker, topic, partition, "from " + broker)).isEqualTo(broker);
@@ -66,6 +90,56 @@ interface ForwardingTests {
                     .extracting(OffsetResult::hasError, result -> result.getPosition().getOffset())
                     .containsOnly(tuple(false, 3L));
         }
+        assertThat(consumeAtNode1(topic)).isEqualTo(NODES * NODES);
+        assertThat(metricOfNode1("taffrail_produce_forwarded_bytes_total")).isGreaterThan(written);
+        assertThat(metricOfNode1(FORWARDED)).isGreaterThan(fetched);
+    }
+
+    @Test
+    default void aBrokerServesReadersFromItsOwnFollower() throws Exception {
+        String topic = cluster().createTopic("nearby", 0);
+        String value = "x".repeat(500_000);
+        String fromFile = "taffrail_entries_sent_bytes_total{way=\"file\"}";
+        assertThat(append(0, topic, 0, value)).isZero();
+        double forwarded = metricOfNode1(FORWARDED);
+        double served = metricOfNode1("taffrail_fetch_follower_bytes_total");
+        double sent = metricOfNode1(fromFile);
+
+        assertThat(cluster().stubs().log(1).read(readOf(topic, 0)).getRecordsCount()).isOne();
+        assertThat(consumeAtNode1(topic)).isOne();
+        try (TaffrailClient client =
+                TaffrailClient.connect(
+                        ClientSettings.of(cluster().processes().bootstrap()).withRack("zone-1"))) {
+            var consumer = client.newConsumer();
+            consumer.assign(io.taffrail.client.PartitionRef.of(topic, 0), StartFrom.earliest());
+            assertThat(consumer.poll(Duration.ofSeconds(60))).hasSize(1);
+        }
+
+        assertThat(metricOfNode1(FORWARDED)).isEqualTo(forwarded);
+        assertThat(metricOfNode1("taffrail_fetch_follower_bytes_total") - served)
+                .isGreaterThan(3.0 * value.length());
+        assertThat(metricOfNode1(fromFile) - sent).isGreaterThan(value.length());
+    }
+
+    private double metricOfNode1(String name) throws IOException {
+        return cluster().processes().node(1).process().metric(name);
+    }
+
+    /** Reads a topic to its end with Consume. Returns the number of records. */
+    private int consumeAtNode1(String topic) {
+        ConsumeRequest.Builder request = ConsumeRequest.newBuilder();
+        request.getOpenBuilder().getReaderBuilder().setTopic(topic).setUntilEnd(true);
+        var responses =
+                ClientCalls.blockingServerStreamingCall(
+                        cluster().stubs().channel(1),
+                        GroupServiceGrpc.getConsumeMethod(),
+                        CallOptions.DEFAULT,
+                        request.build());
+        int records = 0;
+        while (responses.hasNext()) {
+            records += responses.next().getRecordsCount();
+        }
+        return records;
     }
 
     @Test

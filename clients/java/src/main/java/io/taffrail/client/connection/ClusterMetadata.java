@@ -7,6 +7,7 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.client.ClientSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.HostPort;
@@ -43,6 +44,7 @@ public final class ClusterMetadata {
 
     private final BrokerChannels channels;
     private final Doors doors;
+    private final String rack;
     private final ScheduledExecutorService timer;
     private final Reachability reachability;
     private final PendingAnswers pending;
@@ -68,12 +70,14 @@ public final class ClusterMetadata {
             ScheduledExecutorService timer,
             Reachability reachability,
             PendingAnswers pending,
-            List<HostPort> bootstrap) {
+            ClientSettings settings) {
+        this.rack = settings.rack();
         this.channels = channels;
         this.timer = timer;
         this.reachability = reachability;
         this.pending = pending;
-        this.doors = new Doors(bootstrap, () -> snapshot.get().brokers().values(), channels);
+        this.doors =
+                new Doors(settings.bootstrap(), () -> snapshot.get().brokers().values(), channels);
     }
 
     Doors doors() {
@@ -213,6 +217,30 @@ public final class ClusterMetadata {
                 address, Optional.of(topic.topicId()), OptionalInt.of(leader.epoch()), isDetour);
     }
 
+    /**
+     * Returns the route to an in-sync follower in the client's rack, if one is known and reachable.
+     */
+    public Optional<Route> routeToFollower(PartitionRef partition) {
+        MetadataSnapshot now = snapshot.get();
+        TopicInfo topic = now.topics().get(partition.topic());
+        if (topic == null || partition.partition() >= topic.partitionCount()) {
+            return Optional.empty();
+        }
+        TopicInfo.Leader leader = topic.leaders().get(partition.partition());
+        if (leader.nearbyFollower().isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.ofNullable(now.brokers().get(leader.nearbyFollower().getAsInt()))
+                .filter(address -> !channels.isOut(address))
+                .map(
+                        address ->
+                                new Route(
+                                        address,
+                                        Optional.of(topic.topicId()),
+                                        OptionalInt.of(leader.epoch()),
+                                        false));
+    }
+
     /** Returns whether a partition that took a detour can now go to its leader. */
     public boolean isDetourOver(PartitionRef partition) {
         return leader(partition)
@@ -279,7 +307,8 @@ public final class ClusterMetadata {
             watch.cancel();
         }
         watch = new Watch(address);
-        WatchTopicsRequest request = WatchTopicsRequest.newBuilder().addAllTopics(watched).build();
+        WatchTopicsRequest request =
+                WatchTopicsRequest.newBuilder().addAllTopics(watched).setClientRack(rack).build();
         LogServiceGrpc.newStub(channels.channel(address, Traffic.CONTROL))
                 .watchTopics(request, watch);
     }

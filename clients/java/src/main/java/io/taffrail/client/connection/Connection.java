@@ -41,8 +41,7 @@ public final class Connection implements AutoCloseable {
                         new ThreadPoolExecutor.DiscardPolicy()); // close() fails unanswered futures
         this.channels = new BrokerChannels(settings, clock, timer);
         this.reachability = new Reachability(settings, channels, clock);
-        this.metadata =
-                new ClusterMetadata(channels, timer, reachability, pending, settings.bootstrap());
+        this.metadata = new ClusterMetadata(channels, timer, reachability, pending, settings);
     }
 
     private static Thread answerThread(Runnable work) {

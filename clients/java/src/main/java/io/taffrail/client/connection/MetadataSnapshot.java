@@ -62,7 +62,10 @@ record MetadataSnapshot(
             return this;
         }
         List<TopicInfo.Leader> leaders = new ArrayList<>(known.leaders());
-        leaders.set(partition, new TopicInfo.Leader(OptionalInt.of(leaderId), epoch));
+        TopicInfo.Leader before = leaders.get(partition);
+        OptionalInt nearby =
+                before.epoch() == epoch ? before.nearbyFollower() : OptionalInt.empty();
+        leaders.set(partition, new TopicInfo.Leader(OptionalInt.of(leaderId), epoch, nearby));
         Map<String, TopicInfo> newTopics = new HashMap<>(topics);
         newTopics.put(topic, new TopicInfo(topic, known.topicId(), known.version(), leaders));
         return new MetadataSnapshot(newTopics, brokers, brokersVersion);
@@ -112,7 +115,11 @@ record MetadataSnapshot(
                     leader.hasLeaderId()
                             ? OptionalInt.of(leader.getLeaderId())
                             : OptionalInt.empty();
-            leaders.add(new TopicInfo.Leader(id, leader.getLeaderEpoch()));
+            OptionalInt nearby =
+                    leader.hasNearbyFollowerId()
+                            ? OptionalInt.of(leader.getNearbyFollowerId())
+                            : OptionalInt.empty();
+            leaders.add(new TopicInfo.Leader(id, leader.getLeaderEpoch(), nearby));
         }
         return new TopicInfo(told.getTopic(), told.getTopicId(), version, leaders);
     }

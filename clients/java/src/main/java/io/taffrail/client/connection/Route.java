@@ -8,7 +8,7 @@ import java.util.OptionalInt;
 /**
  * Broker to contact for a partition, and the metadata to send with the request (P14).
  *
- * @param address address of the leader or of a forwarding broker
+ * @param address address of the leader, a follower or a forwarding broker
  * @param topicId topic id, if known
  * @param leaderEpoch newest known leader epoch
  * @param isDetour whether the leader is avoided only until a late connection to it has opened

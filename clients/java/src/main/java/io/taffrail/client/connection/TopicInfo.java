@@ -19,8 +19,10 @@ public record TopicInfo(
      *
      * @param id broker id; empty if there is no leader at present
      * @param epoch leader epoch; it also rises when the partition loses its leader
+     * @param nearbyFollower broker id of an in-sync follower in the client's rack, unless the
+     *     leader is there
      */
-    public record Leader(OptionalInt id, int epoch) {}
+    public record Leader(OptionalInt id, int epoch, OptionalInt nearbyFollower) {}
 
     public TopicInfo {
         leaders = List.copyOf(leaders);

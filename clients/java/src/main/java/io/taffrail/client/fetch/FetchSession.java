@@ -4,6 +4,7 @@ package io.taffrail.client.fetch;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.Routing;
 import io.taffrail.client.Consumer.Position;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.ConsumerSettings;
@@ -37,9 +38,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Open slots of a consumer. Keeps one slot open for each assigned partition, at its leader or
- * through a forwarding broker, and decides what to do when one ends. Thread-safe. Its monitor is
- * the consumer's lock, which is never held while records are decoded.
+ * Open slots of a consumer. Keeps one slot open for each assigned partition, at a follower in the
+ * client's rack, at its leader, or through a forwarding broker, and decides what to do when one
+ * ends. Thread-safe. Its monitor is the consumer's lock, which is never held while records are
+ * decoded.
  */
 final class FetchSession implements FetchStream.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(FetchSession.class);
@@ -140,21 +142,42 @@ final class FetchSession implements FetchStream.Listener {
         connection.later(TICK, this::tick);
         long now = System.nanoTime();
         for (PartitionReader reader : List.copyOf(readers.values())) {
-            if (reader.opensSince(OPENING_PATIENCE_NANOS, now)) {
+            if (reader.slot().filter(slot -> slot.isAtSilentFollower(now)).isPresent()) {
+                leaveFollower(reader);
+            } else if (reader.opensSince(OPENING_PATIENCE_NANOS, now)) {
                 FetchStream.Slot silent = reader.slot().orElseThrow();
                 connection.channels().failed(silent.address());
                 onClosed(
                         silent,
                         Failure.local(
                                 "the broker did not open the partition in time", silent.address()));
-            } else if (reader.isOnDetour()
-                    && connection.metadata().isDetourOver(reader.partition())) {
+            } else if (hasBetterRoute(reader)) {
                 reader.leaveSlot();
                 open(reader);
             }
         }
         List.copyOf(streams.values()).forEach(stream -> stream.breakOffIfSilent(now));
         outage.follow(lastFailure(), connection.channels().outageLog());
+    }
+
+    private boolean hasBetterRoute(PartitionReader reader) {
+        return (reader.isOnDetour() && connection.metadata().isDetourOver(reader.partition()))
+                || (reader.slot().filter(slot -> !slot.isAtFollower()).isPresent()
+                        && routeToFollower(reader).isPresent());
+    }
+
+    private Optional<Route> routeToFollower(PartitionReader reader) {
+        return connection
+                .metadata()
+                .routeToFollower(reader.partition())
+                .filter(route -> !reader.followerPause().lasts(System.nanoTime()));
+    }
+
+    /** Continues at the leader, whose answer alone decides about errors (P28). */
+    private void leaveFollower(PartitionReader reader) {
+        reader.followerPause().begin(System.nanoTime());
+        reader.leaveSlot();
+        open(reader);
     }
 
     synchronized void assign(Collection<PartitionReader> assigned) {
@@ -326,7 +349,8 @@ final class FetchSession implements FetchStream.Listener {
     }
 
     private void openSlot(PartitionReader reader) {
-        Route route = connection.metadata().route(reader.partition());
+        Optional<Route> follower = routeToFollower(reader);
+        Route route = follower.orElseGet(() -> connection.metadata().route(reader.partition()));
         long window = Math.max(LEAST_WINDOW_BYTES, settings.maxBufferedBytes() / readers.size());
         FetchOpen.Builder open =
                 FetchOpen.newBuilder()
@@ -342,6 +366,9 @@ final class FetchSession implements FetchStream.Listener {
             route.leaderEpoch().ifPresent(open::setLeaderEpoch);
         }
         reader.endOffset().ifPresent(open::setEndOffset);
+        if (follower.isPresent()) {
+            open.setRouting(Routing.ROUTING_DIRECT_ONLY).setAllowFollower(true);
+        }
         FetchStream stream = streams.get(route.address());
         if (stream == null || stream.hasEnded()) {
             stream =
@@ -367,7 +394,7 @@ final class FetchSession implements FetchStream.Listener {
             notifyAll(); // for awaitStart
         }
         reader.onResponse(response);
-        if (response.hasOpened() && response.getOpened().getForwarded()) {
+        if (response.hasOpened() && response.getOpened().getForwarded() && !slot.isAtFollower()) {
             moveToLeader(reader, slot);
         }
         if (reader.hasRecords() || reader.isFinished()) {
@@ -393,6 +420,8 @@ final class FetchSession implements FetchStream.Listener {
         }
         if (failure.code() == io.grpc.Status.Code.OK) {
             reader.onEndReached();
+        } else if (slot.isAtFollower()) {
+            leaveFollower(reader);
         } else if (failure.is(LogError.CORRUPT_LOG) && reader.hasFetched()) {
             reader.onDamageAhead();
         } else {

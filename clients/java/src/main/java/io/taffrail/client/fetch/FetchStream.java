@@ -14,6 +14,7 @@ import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.StreamCall;
 import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,9 @@ import java.util.concurrent.TimeUnit;
  * only under the consumer's lock. Callbacks from gRPC take the lock themselves.
  */
 final class FetchStream {
+    /** Three times the interval in which a follower sends something. */
+    private static final long FOLLOWER_SILENCE_NANOS = Duration.ofMillis(1_500).toNanos();
+
     /** Receiver of the events of slots. Called under the consumer's lock. */
     interface Listener {
         void onResponse(Slot slot, FetchResponse response);
@@ -37,14 +41,27 @@ final class FetchStream {
     final class Slot {
         private final int number;
         private final PartitionReader reader;
+        private final boolean atFollower;
+        private final long openedNanos = System.nanoTime();
 
-        private Slot(int number, PartitionReader reader) {
+        private Slot(int number, PartitionReader reader, boolean atFollower) {
+            this.atFollower = atFollower;
             this.number = number;
             this.reader = reader;
         }
 
         PartitionReader reader() {
             return reader;
+        }
+
+        boolean isAtFollower() {
+            return atFollower;
+        }
+
+        boolean isAtSilentFollower(long nowNanos) {
+            return atFollower
+                    && Math.min(nowNanos - heardNanos, nowNanos - openedNanos)
+                            > FOLLOWER_SILENCE_NANOS;
         }
 
         HostPort address() {
@@ -142,7 +159,7 @@ final class FetchStream {
     }
 
     Slot open(PartitionReader reader, FetchOpen open) {
-        Slot slot = new Slot(++lastSlot, reader);
+        Slot slot = new Slot(++lastSlot, reader, open.getAllowFollower());
         slots.put(slot.number, slot);
         slot.send(FetchRequest.newBuilder().setOpen(open));
         return slot;
@@ -189,7 +206,9 @@ final class FetchStream {
         if (slot == null) {
             return;
         }
-        listener.onResponse(slot, response);
+        if (!slot.atFollower || response.hasNext()) { // a refusal has no state of the partition
+            listener.onResponse(slot, response);
+        }
         if (response.hasClosed()) {
             slots.remove(slot.number);
             listener.onClosed(slot, Failure.of(response.getClosed(), address));

@@ -41,6 +41,7 @@ final class PartitionReader {
     private final PartitionRef partition;
     private final long endOffset;
     private final Backoff backoff = new Backoff();
+    private final FollowerPause followerPause = new FollowerPause();
     private final Deque<FetchedChunk> chunks = new ArrayDeque<>();
 
     private StartFrom start;
@@ -83,6 +84,10 @@ final class PartitionReader {
 
     Backoff backoff() {
         return backoff;
+    }
+
+    FollowerPause followerPause() {
+        return followerPause;
     }
 
     Position position() {

@@ -146,9 +146,17 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
 
     /** Returns the partition that a client named, if this broker leads it. */
     FakePartition findLed(String topic, int number) throws RefusedException {
+        return find(topic, number, false);
+    }
+
+    /**
+     * Returns the partition that a client named, if this broker leads it or may serve it as a
+     * follower.
+     */
+    FakePartition find(String topic, int number, boolean servesAsFollower) throws RefusedException {
         FakePartition partition = cluster.findPartition(topic, number);
         int leader = partition.leader();
-        if (leader != id) {
+        if (leader != id && !servesAsFollower) {
             throw new RefusedException(
                     LogFailure.of(LogError.NOT_LEADER, "broker " + leader + " leads")
                             .with("leader_id", leader)
@@ -159,11 +167,14 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
     }
 
     Opened opened(String topic, FakePartition partition) throws RefusedException {
+        boolean leads = partition.leader() == id;
+        String leaderAddress = leads ? address : cluster.broker(partition.leader()).address();
         return Opened.newBuilder()
                 .setTopicId(partition.topicId().toString())
                 .setClusterId(cluster.id())
-                .setLeaderId(id)
-                .setLeaderAddress(address)
+                .setLeaderId(partition.leader())
+                .setLeaderAddress(leaderAddress)
+                .setForwarded(!leads)
                 .setLeaderEpoch(partition.leaderEpoch())
                 .setPartitionCount(cluster.findTopic(topic).partitions().size())
                 .setMaxBatchBytes(partition.maxBatchBytes())

@@ -80,7 +80,8 @@ final class FakeFetchStream extends FakeStream<FetchRequest, FetchResponse> {
 
     private void open(int number, FetchOpen open) throws RefusedException {
         broker.misdeeds().refuseIfSet();
-        FakePartition partition = broker.findLed(open.getTopic(), open.getPartition());
+        FakePartition partition =
+                broker.find(open.getTopic(), open.getPartition(), open.getAllowFollower());
         String topicId = partition.topicId().toString();
         if (!open.getTopicId().isEmpty() && !open.getTopicId().equals(topicId)) {
             throw new RefusedException(

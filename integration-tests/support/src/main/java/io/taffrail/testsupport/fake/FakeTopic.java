@@ -7,6 +7,7 @@ import io.taffrail.api.v1.TopicLeaders;
 import io.taffrail.model.TopicId;
 import java.util.Collections;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Topic of a {@link FakeCluster}. Thread-safe. */
@@ -14,6 +15,8 @@ public final class FakeTopic {
     private final String name;
     private final TopicId id = TopicId.random();
     private final List<FakePartition> partitions = new CopyOnWriteArrayList<>();
+
+    private volatile OptionalInt nearbyFollower = OptionalInt.empty();
 
     FakeTopic(String name) {
         this.name = name;
@@ -36,6 +39,13 @@ public final class FakeTopic {
         return Collections.unmodifiableList(partitions);
     }
 
+    /**
+     * Names this broker as the nearby follower of all partitions, to clients that connect later.
+     */
+    public void setNearbyFollower(int broker) {
+        nearbyFollower = OptionalInt.of(broker);
+    }
+
     TopicLeaders leaders() {
         TopicLeaders.Builder leaders =
                 TopicLeaders.newBuilder()
@@ -49,6 +59,10 @@ public final class FakeTopic {
                             .setLeaderId(partition.leader())
                             .setLeaderEpoch(partition.leaderEpoch()));
         }
+        nearbyFollower.ifPresent(
+                broker ->
+                        leaders.getPartitionsBuilderList()
+                                .forEach(each -> each.setNearbyFollowerId(broker)));
         return leaders.build();
     }
 }
