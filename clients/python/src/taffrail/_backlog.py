@@ -42,6 +42,9 @@ class Backlog:
         partition.buffered = partition.stored_size = 0
         self._turns.pop(partition, None)
 
+    def partitions(self) -> Iterator[Partition]:
+        return iter(self._turns)
+
     def ready(self) -> Iterator[Partition]:
         """Yields the partitions whose records the application may get, the next one first."""
         for each in self._turns:

@@ -171,7 +171,7 @@ class Feed:
                     if (found := look(now)) is not None or subscription.over.is_set():
                         return found
                     event = inbox.next_event()  # for the partitions that `look` has freed
-                for partition in inbox.partitions.values():
+                for partition in inbox.with_work():
                     self.wake_at(partition.resting_until)
                 wait = subscription.changed.wait(min(self._wake_time - now, TURN_SECONDS))
             if event:

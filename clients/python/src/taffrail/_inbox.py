@@ -252,6 +252,10 @@ class Inbox:
             partition.busy, partition.announced = True, event == "on_assigned"
         return (event, sorted(due, key=lambda each: each.key)) if due else None
 
+    def with_work(self) -> Iterable[Partition]:
+        """Returns the partitions that have buffered records or await a callback."""
+        return *self.backlog.partitions(), *self._changing
+
     def postpone(self, partitions: Iterable[Partition], until: float) -> None:
         """Called when on_assigned has failed. The application does not know the partitions."""
         for partition in partitions:
