@@ -17,7 +17,8 @@ from taffrail.v1.records_pb2 import Records
 
 class OutboxTest(unittest.TestCase):
     def setUp(self):
-        self.outbox = Outbox(Settings(), lambda batch: None)
+        self.outbox = Outbox(Settings(), lambda batch: None, lambda link: None)
+        self.home = self.outbox.routes.home
         self.outbox.learn("t", "id", 1, 1 << 20, 0)
         self.outbox.identify(Identity(7, 0))
 
@@ -28,18 +29,18 @@ class OutboxTest(unittest.TestCase):
         return entry.batch
 
     def open_and_send(self):
-        [opening], _ = self.outbox.take(10)
+        [opening], _ = self.outbox.take(self.home, 10)
         self.slot = opening.slot
         opened = log.Opened(max_in_flight=5, max_batch_bytes=1 << 20)
-        self.outbox.on_response(log.ProduceResponse(slot=self.slot, opened=opened), 0)
-        return [(each.identity.epoch, each.sequence) for each in self.outbox.take(10)[0]]
+        self.outbox.on_response(self.home, log.ProduceResponse(slot=self.slot, opened=opened), 0)
+        return [(each.identity.epoch, each.sequence) for each in self.outbox.take(self.home, 10)[0]]
 
     def forget_producer(self):
         response = log.ProduceResponse(slot=self.slot)
         response.closed.code = code_pb2.FAILED_PRECONDITION
         info = error_details_pb2.ErrorInfo(domain="taffrail.io", reason="UNKNOWN_PRODUCER")
         response.closed.details.add().Pack(info)
-        self.outbox.on_response(response, 0)
+        self.outbox.on_response(self.home, response, 0)
         self.assertTrue(self.outbox.expire(0), "a new stream must bring a new epoch")
         self.outbox.identify(Identity(7, 1))
 
@@ -65,7 +66,7 @@ class OutboxTest(unittest.TestCase):
     def test_a_forgotten_producer_does_not_repeat_what_may_be_stored(self):
         doubtful = self.add(2)
         self.open_and_send()
-        self.outbox.on_stream_end(TaffrailError("reset", "UNAVAILABLE"))
+        self.outbox.on_stream_end(self.home, TaffrailError("reset", "UNAVAILABLE"), 0)
         self.add(1)
         self.open_and_send()
         self.forget_producer()
@@ -80,7 +81,7 @@ class OutboxTest(unittest.TestCase):
             entry = new_entry("v")
             self.outbox.add(self.outbox.topics["t"], [entry], now, now)
             pending[entry] = now
-            self.outbox.take(now)
+            self.outbox.take(self.home, now)
             self.outbox.expire(now)
             ages += [now - pending.pop(each) for each in list(pending) if each.batch.done]
         self.assertGreater(min(ages), 120)
@@ -94,7 +95,7 @@ def new_entry(value: str, gate: Gate | None = None) -> Entry:
 class IntakeTest(unittest.TestCase):
     def setUp(self) -> None:
         settings, self.done = Settings(buffer_bytes=200), []
-        self.outbox = Outbox(settings, self.done.append)
+        self.outbox = Outbox(settings, self.done.append, lambda link: None)
         self.intake = Intake(settings, self.outbox)
 
     def call(self, value: str, now: float = 0) -> Gate:

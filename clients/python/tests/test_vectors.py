@@ -94,4 +94,5 @@ class VectorsTest(unittest.TestCase):
             return
         found = _profile.resolve(*arguments)
         files = {key: str(path) for key, path in found.files.items()}
+        files |= {"rack": found.rack} if found.rack else {}
         self.assertEqual(case["expected"], files | {"bootstrap": ",".join(found.addresses)})

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Channels to the brokers of the address list."""
+"""Channels to the brokers of the address list, and to advertised addresses."""
 
 import contextlib
 import random
@@ -25,6 +25,7 @@ Metadata: TypeAlias = tuple[tuple[str, str], ...]
 
 MAX_MESSAGE_BYTES = 256 << 20
 ATTEMPT_SECONDS = 10.0
+_HANDSHAKE_SECONDS = 3
 _CLUSTER_ID = "taffrail-cluster-id"
 # Only the text of gRPC's error shows that a request has not left this process.
 _NOT_SENT = ("failed to connect to all", "errors resolving", "DNS resolution", "no credentials:")
@@ -33,13 +34,18 @@ _OPTIONS = (
     ("grpc.enable_retries", 0),
     ("grpc.enable_http_proxy", 0),
     ("grpc.use_local_subchannel_pool", 1),  # otherwise a new channel inherits an old back-off
-    ("grpc.min_reconnect_backoff_ms", 3_000),  # in gRPC's core, the time limit of a handshake
+    ("grpc.min_reconnect_backoff_ms", _HANDSHAKE_SECONDS * 1_000),  # gRPC's name for that limit
 )
 
 
 def backoff(failures: int, error: TaffrailError) -> float:
     """Returns the seconds to wait after so many failures in a row."""
     return max(error.retry_after or 0, random.uniform(0.5, 1) * 0.025 * 2.0 ** min(failures, 5))
+
+
+def address_backoff(failures: int) -> float:
+    """Returns the seconds until the next attempt at an advertised address."""
+    return min(2.0 ** min(failures - 1, 5), 30) if failures else 0
 
 
 class Connection:
@@ -53,6 +59,7 @@ class Connection:
         self.headers: Metadata = ()
         self.forks = Process.forks
         self.searches = Searches(settings.delivery_timeout)
+        self.rack = profile.rack
         self.greeted = False
         self.failure: TaffrailError | None = None  # until a broker answers again
         self._profile = profile
@@ -74,11 +81,18 @@ class Connection:
 
     def probe(self, channel: grpc.Channel, seconds: float) -> None:
         """Makes a small call, and keeps all later calls in the cluster that answers."""
-        method, request = AdminServiceStub(channel).ListTopics, ListTopicsRequest(page_size=1)
-        _, call = method.with_call(request, timeout=seconds, metadata=self.headers)
-        self.headers = tuple((k, v) for k, v in call.initial_metadata() if k == _CLUSTER_ID)
+        self.headers = self._cluster_of(channel, seconds)
         self.greeted = True
         self.on_answer()
+
+    def is_in_cluster(self, channel: grpc.Channel) -> bool:
+        """Asks a broker for its cluster. Older brokers ignore the id that a call expects."""
+        return bool(self.headers) and self._cluster_of(channel, _HANDSHAKE_SECONDS) == self.headers
+
+    def _cluster_of(self, channel: grpc.Channel, seconds: float) -> Metadata:
+        method, request = AdminServiceStub(channel).ListTopics, ListTopicsRequest(page_size=1)
+        _, call = method.with_call(request, timeout=seconds, metadata=self.headers)
+        return tuple((k, v) for k, v in call.initial_metadata() if k == _CLUSTER_ID)
 
     def on_answer(self) -> None:
         self.failure, self._failures = None, 0
@@ -134,14 +148,19 @@ class Connection:
             self._closed.wait(delay)
 
     @contextlib.contextmanager
-    def channel(self) -> Iterator[grpc.Channel]:
-        """Lends a channel, and translates its errors. Moves on after a failure of its broker."""
+    def channel(self, advertised: str | None = None) -> Iterator[grpc.Channel]:
+        """Lends a channel, and translates its errors. Moves on after a failure of its broker.
+
+        Args:
+            advertised: Address to use instead of the list. Its failure is no outage.
+        """
         index = self._current
+        address = advertised or self._profile.addresses[index]
         try:
-            channel = self.open_channel()
+            channel = self.open_channel(address)
         except ValueError as error:  # a file may be missing while it is being renewed
             missing = TaffrailError(f"no credentials: {error}", "UNAVAILABLE")
-            raise self._on_failure(missing) from None
+            raise (missing if advertised else self._on_failure(missing)) from None
         try:
             with self._lock:
                 if self._closed.is_set():
@@ -153,8 +172,9 @@ class Connection:
                 raise _errors.closed() from None
             if isinstance(failure, ValueError):
                 raise
-            translated = _errors.from_call(failure, self._profile.addresses[index])
-            if _errors.is_passing(translated) and translated.reason != "RECONNECT":
+            translated = _errors.from_call(failure, address)
+            has_failed = _errors.is_passing(translated) and translated.reason != "RECONNECT"
+            if has_failed and not advertised:
                 self._current = (index + 1) % len(self._profile.addresses)
                 self._on_failure(translated)
             raise translated from None
@@ -172,9 +192,12 @@ class Connection:
         if self._closed.is_set():
             raise _errors.closed()
 
-    def open_channel(self) -> grpc.Channel:
+    def address(self) -> str:
+        return self._profile.addresses[self._current]
+
+    def open_channel(self, address: str | None = None) -> grpc.Channel:
         self.require_open()
-        target = "dns:///" + self._profile.addresses[self._current]
+        target = "dns:///" + (address or self.address())
         if credentials := self._credentials.for_channel(self.require_open):
             return grpc.secure_channel(target, credentials, self._options)
         return grpc.insecure_channel(target, self._options)
@@ -191,8 +214,9 @@ class Connection:
 class Line:
     """Channel that serves calls until one fails, to save handshakes. For one thread at a time."""
 
-    def __init__(self, connection: Connection) -> None:
+    def __init__(self, connection: Connection, advertised: str | None = None) -> None:
         self._connection = connection
+        self._advertised = advertised
         self._loan = contextlib.ExitStack()
         self._channel: grpc.Channel | None = None
 
@@ -200,7 +224,7 @@ class Line:
     def channel(self) -> Iterator[grpc.Channel]:
         kept, self._channel = self._channel, None
         with self._loan as loan:  # a failure ends the loan, which translates it
-            channel = kept or loan.enter_context(self._connection.channel())
+            channel = kept or loan.enter_context(self._connection.channel(self._advertised))
             yield channel
             self._channel, self._loan = channel, loan.pop_all()
 

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
-"""State of the producer: batches, sequences and slots. No I/O, and no lock of its own."""
+"""State of the producer: batches and their sequences. No I/O, and no lock of its own."""
 
 import random
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass, field
 from itertools import takewhile
 from typing import NamedTuple
@@ -16,14 +16,13 @@ from taffrail._errors import TaffrailError
 from taffrail._hashing import KeyHashes
 from taffrail._latest import POLL_SECONDS, Searches
 from taffrail._records import compress
+from taffrail._routes import STALL_SECONDS, Link, Routes, Slot
 from taffrail._settings import Settings
 from taffrail.v1 import log_service_pb2 as log
 
 BATCH_HEADER_BYTES = 94
-STALL_SECONDS = 15  # an open slot gets a response at least every 10 s
 _SILENT_SECONDS = 3  # without a response while batches wait, after which an outage begins
 _SPREAD_SECONDS = 1  # between the records of a batch, and between batches that can fail together
-_MAX_IN_FLIGHT = 32  # a broker remembers the offsets of so many batches
 _NEEDS_NEW_EPOCH = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED")
 
 
@@ -55,8 +54,10 @@ class Writer:
     queue: deque[Batch] = field(default_factory=deque)
     next_sequence: int = 0
     sent: int = 0
-    slot: int = 0
-    max_in_flight: int = 0  # 0 until the slot is open
+    slot: Slot | None = None
+    slots: dict[Link, Slot] = field(default_factory=dict)  # that one, and the spare ones
+    spare_at: float = 0  # earliest time for opening another spare slot
+    leader: str | None = None  # advertised address
     leader_epoch: int | None = None
     failures: int = 0
     failing_since: float = 0
@@ -97,7 +98,10 @@ class Send(NamedTuple):
 class Outbox:
     """Records that are not acknowledged yet, and the decisions about them (PROTOCOL.md)."""
 
-    def __init__(self, settings: Settings, on_done: Callable[[Batch], None]) -> None:
+    def __init__(
+        self, settings: Settings, on_done: Callable[[Batch], None], wake: Callable[[Link], None]
+    ) -> None:
+        self.routes = Routes(wake)
         self.topics: dict[str, Topic] = {}
         self.buffered = 0  # bytes
         self.buffered_records = 0
@@ -106,10 +110,7 @@ class Outbox:
         self.active: dict[Writer, None] = {}  # writers with batches, in a stable order
         self._settings = settings
         self._on_done = on_done
-        self._slots: dict[int, Writer] = {}
         self._hashes = KeyHashes()
-        self._last_slot = 0
-        self._heard = 0.0
         self._unanswered_since: float | None = None
         self._error: TaffrailError | None = None
 
@@ -211,7 +212,7 @@ class Outbox:
     def pending(self) -> list[Batch]:
         return [batch for writer in self.active for batch in writer.queue]
 
-    # The stream
+    # The streams
 
     def identify(self, identity: Identity) -> None:
         self.identity, self.needs_epoch = identity, False
@@ -219,41 +220,47 @@ class Outbox:
             for writer in topic.writers.values():
                 writer.identity = writer.identity or identity
 
+    def needs_home(self) -> bool:
+        home = self.routes.home
+        return any(not (w.slot and w.identity) or home in w.slots for w in self.active)
+
+    def busy_links(self) -> Collection[Link]:
+        """Returns the links that may have batches to send."""
+        links = self.routes.links.values()
+        if len(links) == 1 or not all(writer.slot and writer.identity for writer in self.active):
+            return links
+        return {writer.slot.link for writer in self.active if writer.slot}
+
     def take(
-        self, now: float, searches: Searches | None = None
+        self, link: Link, now: float, searches: Searches | None = None
     ) -> tuple[list[log.ProduceRequest | Send], float]:
-        """Returns what to send now, and the time at which more may be due."""
+        """Returns what to send on a link now, and the time at which more may be due."""
         due = float("inf")
         work: list[log.ProduceRequest | Send] = []
         for writer in self.active:
-            if writer.slot:
-                work.extend(self._ready(writer, now, searches))
-                if writer.max_in_flight and not writer.sent:
+            slot = writer.slot
+            if slot and slot.is_at_leader and not slot.link.is_silent:
+                window = slot.max_in_flight
+            else:
+                window = self.routes.steer(writer, now)
+                slot = writer.slot
+            if slot and slot.link is link and writer.sent < window and writer.identity:
+                work.extend(self._ready(slot, window, now, searches))
+                if not writer.sent:
                     first = writer.queue[0]  # if it is sealed, it waits for a reader
                     lingered = first.created + self._settings.linger
                     due = min(due, now + POLL_SECONDS if first.sealed else lingered)
-            elif writer.retry_at > now:
+            elif not slot and writer.retry_at > now:
                 due = min(due, writer.retry_at)
-            elif writer.identity:
-                work.append(self._open(writer, now))
-        return work, due
+        openings, link.unsent = link.unsent, []
+        return [*map(_opening, openings), *work], due
 
-    def _open(self, writer: Writer, now: float) -> log.ProduceRequest:
-        if not self._slots:
-            self._heard = now
-        writer.slot = self._last_slot = self._last_slot + 1
-        self._slots[writer.slot] = writer
-        terms = log.ProduceOpen(
-            topic=writer.topic.name,
-            topic_id=writer.topic.topic_id,
-            partition=writer.partition,
-            leader_epoch=writer.leader_epoch,
-        )
-        return log.ProduceRequest(slot=writer.slot, open=terms)
-
-    def _ready(self, writer: Writer, now: float, searches: Searches | None) -> Iterator[Send]:
+    def _ready(
+        self, slot: Slot, window: int, now: float, searches: Searches | None
+    ) -> Iterator[Send]:
         """Yields full batches. Another one keeps growing while the partition awaits an answer."""
-        while writer.identity and writer.sent < min(len(writer.queue), writer.max_in_flight):
+        writer = slot.writer
+        while writer.identity and writer.sent < min(len(writer.queue), window):
             batch = writer.queue[writer.sent]
             lingered = batch.awaited or now >= batch.created + self._settings.linger
             if not batch.sealed and (writer.sent or not lingered):
@@ -268,29 +275,34 @@ class Outbox:
                 writer.next_sequence = (writer.next_sequence + batch.count) & 0x7FFFFFFF
             writer.sent += 1
             assert batch.content
-            yield Send(writer.slot, batch, batch.content, writer.identity, batch.sequence)
+            yield Send(slot.number, batch, batch.content, writer.identity, batch.sequence)
 
-    def on_response(self, response: log.ProduceResponse, now: float) -> None:
-        self._heard, self._unanswered_since, self._error = now, None, None
-        writer = self._slots.get(response.slot)
-        if writer and response.HasField("opened"):
-            opened, topic = response.opened, writer.topic
-            writer.max_in_flight = min(opened.max_in_flight, _MAX_IN_FLIGHT)
-            writer.leader_epoch = opened.leader_epoch
+    def on_response(self, link: Link, response: log.ProduceResponse, now: float) -> None:
+        self._unanswered_since = self._error = None
+        self.routes.on_response(link, now)
+        slot = link.slots.get(response.slot)
+        if slot and response.HasField("opened"):
+            opened, topic = response.opened, slot.writer.topic
+            self.routes.on_opened(slot, opened)
             topic.partition_count = max(opened.partition_count, topic.partition_count)
             topic.max_bytes = opened.max_batch_bytes - BATCH_HEADER_BYTES
         for ack in response.acks:
-            if acked := self._slots.get(ack.slot):
+            if answered := link.slots.get(ack.slot):
+                acked = answered.writer
                 acked.sent -= 1
                 acked.failures, acked.error = 0, None
                 acked.queue[0].offset = ack.base_offset if ack.HasField("base_offset") else None
                 self._finish(acked, None)
-        if writer and response.HasField("closed"):
-            self._on_closed(writer, _errors.from_status(response.closed), now)
+        if slot and response.HasField("closed"):
+            if slot is slot.writer.slot:
+                self._on_closed(slot, _errors.from_status(response.closed), now)
+            else:
+                self.routes.on_spare_closed(slot, now)
 
-    def _on_closed(self, writer: Writer, error: TaffrailError, now: float) -> None:
+    def _on_closed(self, slot: Slot, error: TaffrailError, now: float) -> None:
+        writer = slot.writer
         was_open = writer.sent > 0
-        self._detach(writer, error.reason not in _errors.NOT_STORED)
+        self.routes.drop(slot, error.reason not in _errors.NOT_STORED)
         writer.topic.gone |= error.reason == "UNKNOWN_TOPIC"
         if _errors.is_passing(error) or error.reason in _NEEDS_NEW_EPOCH:
             writer.failing_since = writer.failing_since if writer.failures else now
@@ -302,30 +314,39 @@ class Outbox:
             for _ in range(1 if was_open else len(writer.queue)):
                 self._fail_oldest(writer, error)
 
-    def on_stream_end(self, error: TaffrailError) -> None:
+    def on_stream_end(self, link: Link, error: TaffrailError, now: float) -> None:
+        self.routes.on_stream_end(link, error, now)
+        if link is not self.routes.home:
+            return
         self._error = error
-        for writer in list(self._slots.values()):
-            self._detach(writer, True)
         for writer in list(self.active):
             writer.failures = 0
-            while writer.queue and not _errors.is_passing(error):
+            while writer.queue and not writer.slot and not _errors.is_passing(error):
                 self._fail_oldest(writer, error)
 
-    def expire(self, now: float) -> bool:
-        """Fails batches whose time is up. Returns whether the stream must be replaced."""
-        stalled = bool(self._slots and self.active) and now - self._heard > STALL_SECONDS
+    def close(self, error: TaffrailError, now: float) -> None:
+        """Fails all batches with a final error."""
+        for link in self.routes.links.values():
+            self.routes.on_stream_end(link, error, now)
+        self.on_stream_end(self.routes.home, error, now)
+
+    def expire(self, now: float) -> set[Link]:
+        """Fails batches whose time is up. Returns the links whose streams must end."""
+        ending, stalled = self.routes.check(self.active, now), False
         timeout = self._settings.delivery_timeout
         for writer in list(self.active):
             stalled |= bool(writer.failures) and now - writer.failing_since > STALL_SECONDS
             while writer.queue and now - _youngest_to_fail(writer) > timeout:
-                if writer.sent:
-                    self._detach(writer, True)
+                if writer.slot and writer.sent:
+                    self.routes.drop(writer.slot, True)
                 self._fail_oldest(writer, _errors.undelivered(timeout, writer.error or self._error))
-        return stalled or self.needs_epoch
+            if writer.queue and writer.slot and writer.slot.link.is_silent:
+                self.routes.steer(writer, now)  # that stream may be too full to call `take`
+        return ending | {self.routes.home} if stalled or self.needs_epoch else ending
 
     def watch(self, now: float) -> TaffrailError | None:
         """Called regularly. Returns the reason if batches cannot be delivered at present."""
-        if not any(writer.sent or not writer.max_in_flight for writer in self.active):
+        if not any(w.sent or not (w.slot and w.slot.max_in_flight) for w in self.active):
             self._unanswered_since = None
         elif self._unanswered_since is None:
             self._unanswered_since = now
@@ -334,12 +355,6 @@ class Outbox:
         return next((writer.error for writer in self.active if writer.failures), None)
 
     # Failures
-
-    def _detach(self, writer: Writer, maybe_stored: bool) -> None:
-        for index in range(writer.sent):
-            writer.queue[index].maybe_stored |= maybe_stored
-        del self._slots[writer.slot]
-        writer.slot = writer.sent = writer.max_in_flight = 0
 
     def _fail_oldest(self, writer: Writer, error: TaffrailError) -> None:
         """Gives up on a batch, so that no other record ever gets its sequence in this epoch."""
@@ -378,6 +393,17 @@ class Outbox:
         self._on_done(batch)
         batch.done = True
         batch.finished.notify()
+
+
+def _opening(slot: Slot) -> log.ProduceRequest:
+    writer = slot.writer
+    terms = log.ProduceOpen(
+        topic=writer.topic.name,
+        topic_id=writer.topic.topic_id,
+        partition=writer.partition,
+        leader_epoch=writer.leader_epoch,
+    )
+    return log.ProduceRequest(slot=slot.number, open=terms)
 
 
 def _youngest_to_fail(writer: Writer) -> float:

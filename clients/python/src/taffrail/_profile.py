@@ -13,7 +13,7 @@ Source: TypeAlias = Path | bytes | Callable[[], object]
 """File with a credential, its content, or a function that returns a token."""
 
 _FILES = ("tls-ca", "tls-cert", "tls-key", "token-file")
-_KEYS = ("bootstrap", *_FILES)
+_KEYS = ("bootstrap", *_FILES, "rack")
 _ADDRESS = re.compile(r"(\[[0-9A-Za-z:.%]+\]|[\w.-]+):(\d{1,5})")
 _FILE_VARIABLE = "TAFFRAIL_CLIENT_CONFIG"
 _PROFILE_VARIABLE = "TAFFRAIL_PROFILE"
@@ -25,6 +25,7 @@ class Profile:
 
     addresses: tuple[str, ...]
     files: Mapping[str, Source] = field(repr=False)
+    rack: str = ""
 
 
 def resolve(
@@ -32,6 +33,7 @@ def resolve(
     name: str | None,
     files: Mapping[str, Source],
     environment: Mapping[str, str],
+    rack: str = "",
 ) -> Profile:
     """Completes the caller's arguments. An address without a profile's name needs no more.
 
@@ -39,8 +41,8 @@ def resolve(
         ValueError: The settings are invalid, or leave the cluster in doubt.
     """
     if bootstrap is None or name is not None:
-        bootstrap, found = _load(bootstrap, name, environment)
-        files = _merge(files, found)
+        bootstrap, found, found_rack = _load(bootstrap, name, environment)
+        files, rack = _merge(files, found), rack or found_rack
     if ("tls-cert" in files) != ("tls-key" in files):
         raise ValueError("tls-cert and tls-key belong together: set both or none")
     addresses = tuple(address.strip() for address in bootstrap.split(","))
@@ -48,7 +50,7 @@ def resolve(
         match = _ADDRESS.fullmatch(address)
         if not match or not 0 < int(match[2]) < 65536:
             raise ValueError(f"expected host:port or [IPv6]:port, but found {address!r}")
-    return Profile(addresses, files)
+    return Profile(addresses, files, rack)
 
 
 def _merge(first: Mapping[str, Source], second: Mapping[str, Source]) -> dict[str, Source]:
@@ -59,7 +61,8 @@ def _merge(first: Mapping[str, Source], second: Mapping[str, Source]) -> dict[st
 
 def _load(
     bootstrap: str | None, name: str | None, environment: Mapping[str, str]
-) -> tuple[str, dict[str, Source]]:
+) -> tuple[str, dict[str, Source], str]:
+    """Returns the addresses, the credentials and the rack."""
     variables = {key: value for key, value in environment.items() if value.strip()}
     home = Path(variables.get("HOME") or Path.home())
     usual = Path(variables.get("XDG_CONFIG_HOME", home / ".config"), "taffrail", "config.yaml")
@@ -78,7 +81,7 @@ def _load(
             raise ValueError(f"{path}: the profile {wanted or 'default'!r} has no bootstrap")
         address = stored.get("bootstrap", "localhost:9650")
     names = {key: "TAFFRAIL_CLIENT_" + key.upper().replace("-", "_") for key in _FILES}
-    return address, _merge(
+    files = _merge(
         {key: Path(overrides[names[key]]) for key in _FILES if names[key] in overrides},
         {
             key: home / text[2:] if text.startswith("~/") else path.parent / text
@@ -86,6 +89,7 @@ def _load(
             if key in _FILES
         },
     )
+    return address, files, overrides.get("TAFFRAIL_CLIENT_RACK", stored.get("rack", "")).strip()
 
 
 def _require_no_doubt(

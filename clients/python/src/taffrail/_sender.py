@@ -17,7 +17,7 @@ from taffrail._outage import Drops, Outage
 from taffrail._outbox import Outbox
 from taffrail._reporter import Reporter
 from taffrail._settings import Settings
-from taffrail._stream import Stream
+from taffrail._streams import Streams
 from taffrail._waiting import Signal, block, start_thread
 
 _TICK_SECONDS = 0.25
@@ -71,17 +71,16 @@ class Sender:
 
         self._settings = settings
         self._lock = threading.Lock()
-        self._outbox = Outbox(settings, self._on_done)
+        self._outbox = Outbox(settings, self._on_done, lambda link: self._streams.wake(link))
         self.topics = self._outbox.topics
         self._intake = Intake(settings, self._outbox)
-        self._stream = Stream(connection, self._outbox, self._lock, settings.compression)
+        self._streams: Streams = Streams(connection, self._outbox, self._lock, settings.compression)
         self._lookup = Lookup(connection, self._intake, self._outbox, self._lock, self.hurry)
         self._outage = Outage(f"the producer of {settings.client_id}", self.reporter.warn)
         self._drops = Drops()
         self._bell = Signal()
         self._is_urgent = self._is_ending = self._is_abandoned = self._has_records = False
         self._in_turn: tuple[int, int, list[Entry]] | None = None  # `_placed` before these entries
-        self._streaming: threading.Thread | None = None
 
     # For any thread
 
@@ -179,11 +178,11 @@ class Sender:
             if self.is_exiting:
                 self.last_warnings.extend(self._drops.take(math.inf))
             self._answer(flushes)
+            if self._outbox.active:
+                for link in self._outbox.busy_links():
+                    self._streams.wake(link)
         if intake.held or (self.is_open and self._lookup.needs_probe()):
             self._lookup.start()
-        if self._outbox.active:
-            self._streaming = self._streaming or start_thread("produce-stream", self._stream.run)
-            self._stream.work.notify()
 
     def _answer(self, flushes: list[Flush]) -> None:
         for entry in self.wanted.copy():
@@ -201,14 +200,14 @@ class Sender:
         self.is_traced = _tracing.is_set_up()
         with self._lock:
             stuck = self.stuck = self._outbox.watch(now)
-            is_stalled = self._outbox.expire(now)
+            ending = self._outbox.expire(now)
             self._intake.expire(self.connection.failure, now)
             if stuck and not self._outbox.active:  # the outage lasts until a probe is answered
                 self.connection.failure = stuck
             self.unseen = [batch for batch in self.unseen if batch.reported < batch.count]
             dropped = self._drops.take(now)
-        if is_stalled:
-            self._stream.replace()
+        for link in ending:
+            self._streams.cancel(link)
         trouble = self.connection.failure or stuck
         self.last_error = trouble or self.last_error
         if not trouble:
@@ -245,18 +244,17 @@ class Sender:
         try:
             with self._lock:
                 self._is_ending = True
-                self._outbox.on_stream_end(error)
+                self._outbox.close(error, time.monotonic())
                 self._intake.waiting.extend(self.arrivals)
                 self.arrivals.clear()
                 self._intake.fail_all(error)
                 self._answer(list(self.flushes))
                 self.last_warnings.extend(self._drops.take(math.inf))
             self._lookup.stop()
-            self._stream.stop()
+            self._streams.stop()
             if closes:  # otherwise, a reader or a transactional producer may still use it
                 self.connection.close()
-                if self._streaming:
-                    self._streaming.join(1)
+                self._streams.join(1)
         finally:
             while not closes and not self.is_exiting and self.last_warnings:
                 self.reporter.warn(self.last_warnings.popleft())

@@ -31,6 +31,7 @@ class Options(TypedDict, total=False):
     tls_key_pem: str | bytes
     token: Callable[[], str | Awaitable[str]]
     client_id: str
+    rack: str | None
     wait_for_broker: bool
     compression: Compression
     batch_bytes: int

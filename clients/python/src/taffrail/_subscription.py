@@ -17,6 +17,7 @@ from taffrail._inbox import Commits, Event, Inbox
 from taffrail._latest import Search
 from taffrail._outage import LOG, Outage
 from taffrail._partition import Partition, Span, TopicPartition
+from taffrail._rack import Rack
 from taffrail._received import ACCEPTED, decode
 from taffrail._waiting import Process, Signal, Steps, in_thread, start_thread
 from taffrail.v1 import group_service_pb2 as api
@@ -269,11 +270,12 @@ class Subscription:
 
     def _keep_streaming(self) -> None:
         failures, has_warned = 0, False
+        topic = next(iter(self.terms.membership.topics), self.terms.reader.topic)
+        rack = Rack(self.connection, self.name, topic, self._consume, self._may_move, self._move)
         while not self.over.is_set():
             try:
-                with self.connection.channel() as channel:
-                    for _ in self._consume(channel):
-                        failures, has_warned = 0, False
+                for _ in rack.run():
+                    failures, has_warned = 0, False
                 self._end(None)
             except TaffrailError as error:
                 if self.over.is_set():
@@ -291,6 +293,13 @@ class Subscription:
                 self.over.wait(backoff(failures, error))
             except Exception as bug:  # the application must not wait for a thread that has ended
                 self._end(TaffrailError(f"the consumer failed: {bug!r}", "DATA_LOSS"))
+
+    def _may_move(self) -> bool:
+        return bool(self.inbox.partitions) and not (self.stopping or self.inbox.leaving)
+
+    def _move(self) -> None:
+        if call := self._call:
+            call.cancel()
 
     def _await_loop(self) -> None:
         """Lets the program create the topic before its loop. All its records are then new."""
@@ -350,7 +359,7 @@ class Subscription:
             if self.over.is_set():
                 return
             self.inbox.connect(requests.put)
-            self._opened = time.monotonic()
+            self._opened, self._is_answered = time.monotonic(), False
             method = GroupServiceStub(channel).Consume
             call = self._call = method(iter(requests.get, None), metadata=self.connection.headers)
         try:

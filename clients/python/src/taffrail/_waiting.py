@@ -73,7 +73,7 @@ if hasattr(os, "register_at_fork"):
     os.register_at_fork(after_in_child=Process.count_fork)
 
 
-def start_thread(name: str, task: Callable[[], None]) -> threading.Thread:
+def start_thread(name: str, task: Callable[[], object]) -> threading.Thread:
     thread = threading.Thread(target=task, name=f"taffrail-{name}", daemon=True)
     thread.start()
     return thread
