@@ -190,7 +190,7 @@ func (p *producer) track(b *batch, s *submission, count int) {
 	}
 	if first == 0 || (s.awaited && !b.awaited) {
 		p.pending[b] = true
-		p.work.notify()
+		p.wakeFor(b)
 	}
 	b.awaited = b.awaited || s.awaited
 	b.unobserved = b.unobserved || s.call == nil

@@ -39,11 +39,12 @@ func Connect(ctx context.Context, bootstrap string, options ...Option) (*Client,
 	if err != nil {
 		return nil, fmt.Errorf("taffrail: %w", err)
 	}
-	addresses, files, err := resolve(bootstrap, s.profile, s.credentials, os.LookupEnv)
+	found, err := resolve(bootstrap, s.profile, s.credentials, os.LookupEnv)
 	if err != nil {
 		return nil, fmt.Errorf("taffrail: %w", err)
 	}
-	c, err := newConnection(addresses, files, s)
+	s.rack = cmp.Or(s.rack, found.rack)
+	c, err := newConnection(found.addresses, found.files, s)
 	if err != nil {
 		return nil, fmt.Errorf("taffrail: %w", err)
 	}
@@ -110,7 +111,7 @@ func (c *Client) Flush(ctx context.Context) error {
 // OpenChannel opens a channel with the present credentials, for the stubs in taffrail/v1. The caller
 // closes it.
 func (c *Client) OpenChannel() (*grpc.ClientConn, error) {
-	return c.connection.open(context.Background(), c.connection.current.Load())
+	return c.connection.open(context.Background(), c.connection.addresses[c.connection.current.Load()])
 }
 
 // Close ends all consumers as [Consumer.Close] does, but their loops return CLIENT_CLOSED. Then it

@@ -21,12 +21,14 @@ import (
 )
 
 const (
-	maxMessageBytes = 256 << 20
-	socketBytes     = 256 << 10 // for one system call; gRPC's default is 32 KiB
-	windowBytes     = 16 << 20  // above what a consumer reads ahead, so that only the broker paces it
-	attemptTimeout  = 10 * time.Second
-	spareLifetime   = 5 * time.Second // an idle connection may break unnoticed
-	clusterIDHeader = "taffrail-cluster-id"
+	maxMessageBytes  = 256 << 20
+	socketBytes      = 256 << 10 // for one system call; gRPC's default is 32 KiB
+	windowBytes      = 16 << 20  // above what a consumer reads ahead, so that only the broker paces it
+	attemptTimeout   = 10 * time.Second
+	handshakeTimeout = 3 * time.Second
+	targetPrefix     = "passthrough:///"
+	spareLifetime    = 5 * time.Second // an idle connection may break unnoticed
+	clusterIDHeader  = "taffrail-cluster-id"
 )
 
 // connection chooses the broker to talk to. Each call and each stream has a channel of its own. So
@@ -41,6 +43,7 @@ type connection struct {
 	tokenLog   tally
 	logger     *slog.Logger
 	clientID   string
+	rack       string
 	clusterID  atomic.Pointer[string] // set once, by hello
 	current    atomic.Int32
 	life       context.Context // ends when the client is closed
@@ -67,7 +70,7 @@ func newConnection(addresses []string, files Credentials, s settings) (*connecti
 	}
 	c := &connection{
 		addresses: addresses, files: files, secrets: s.secrets, tokenCalls: make(chan struct{}, maxTokenCalls),
-		timeout: s.requestTimeout, logger: s.logger, clientID: s.clientID,
+		timeout: s.requestTimeout, logger: s.logger, clientID: s.clientID, rack: s.rack,
 	}
 	if _, err := c.security(); err != nil {
 		return nil, err
@@ -104,7 +107,7 @@ func (c *connection) borrow(ctx context.Context, index int32, reuse bool) (*grpc
 		return found.channel, nil
 	}
 	c.mu.Unlock()
-	return c.open(ctx, index)
+	return c.open(ctx, c.addresses[index])
 }
 
 // greet waits until a broker answers. It needs no call of its own, because lend begins with hello.
@@ -114,14 +117,19 @@ func (c *connection) greet(ctx context.Context, timeout time.Duration) *Error {
 
 // hello makes a cheap call. The first answer keeps all later calls in its cluster.
 func (c *connection) hello(ctx context.Context, channel *grpc.ClientConn) error {
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	id, err := clusterOf(ctx, channel, attemptTimeout)
+	if err == nil {
+		c.clusterID.CompareAndSwap(nil, &id)
+	}
+	return err
+}
+
+func clusterOf(ctx context.Context, channel *grpc.ClientConn, timeout time.Duration) (string, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var headers metadata.MD
 	_, err := pb.NewAdminServiceClient(channel).ListTopics(ctx, &pb.ListTopicsRequest{PageSize: 1}, grpc.Header(&headers))
-	if err == nil {
-		c.clusterID.CompareAndSwap(nil, new(strings.Join(headers.Get(clusterIDHeader), "")))
-	}
-	return err
+	return strings.Join(headers.Get(clusterIDHeader), ""), err
 }
 
 func (c *connection) hasAnswered() bool { return c.clusterID.Load() != nil }
@@ -191,24 +199,52 @@ func (c *connection) lend(ctx context.Context, reuse bool, call attempt) (failur
 			channel.Close()
 		}
 	}()
-	if err = c.inCluster(ctx, channel, call); err == nil {
+	if failure = c.callOn(ctx, channel, call); failure != nil && failure.isPassing() && failure.Reason != "RECONNECT" {
+		c.current.Store((index + 1) % int32(len(c.addresses)))
+	}
+	return failure
+}
+
+// useAt lends a channel to an advertised address, until the client is closed.
+func (c *connection) useAt(address string, call attempt) *Error {
+	channel, err := c.open(c.life, address)
+	if err != nil {
+		return newError(codes.Unavailable, "", "%v", err)
+	}
+	defer channel.Close()
+	return c.callOn(c.life, channel, call)
+}
+
+// callOn makes an attempt, and translates its error.
+func (c *connection) callOn(ctx context.Context, channel *grpc.ClientConn, call attempt) *Error {
+	err := c.inCluster(ctx, channel, call)
+	if err == nil {
 		return nil
 	}
 	if c.life.Err() != nil {
 		return errClosed()
 	}
 	found := status.Convert(err)
-	failure = fromStatus(found)
+	failure := fromStatus(found)
 	if len(found.Details()) == 0 {
-		failure.Message = c.addresses[index] + ": " + failure.Message
-	}
-	if failure.isPassing() && failure.Reason != "RECONNECT" {
-		c.current.Store((index + 1) % int32(len(c.addresses)))
+		failure.Message = addressOf(channel) + ": " + failure.Message
 	}
 	return failure
 }
 
-func (c *connection) open(ctx context.Context, index int32) (*grpc.ClientConn, error) {
+func addressOf(channel *grpc.ClientConn) string {
+	return strings.TrimPrefix(channel.Target(), targetPrefix)
+}
+
+// addressBackoff returns the time until the next attempt at an advertised address.
+func addressBackoff(failures int) time.Duration {
+	if failures == 0 {
+		return 0
+	}
+	return min(time.Second<<min(failures-1, 5), 30*time.Second)
+}
+
+func (c *connection) open(ctx context.Context, address string) (*grpc.ClientConn, error) {
 	options, err := c.security()
 	if err != nil {
 		return nil, err
@@ -220,7 +256,7 @@ func (c *connection) open(ctx context.Context, index int32) (*grpc.ClientConn, e
 		}
 		options = append(options, grpc.WithPerRPCCredentials(token))
 	}
-	return grpc.NewClient("passthrough:///"+c.addresses[index], append(options,
+	return grpc.NewClient(targetPrefix+address, append(options,
 		grpc.WithUserAgent("taffrail-go"),
 		grpc.WithNoProxy(),
 		grpc.WithDisableRetry(),
@@ -229,6 +265,6 @@ func (c *connection) open(ctx context.Context, index int32) (*grpc.ClientConn, e
 		grpc.WithStaticStreamWindowSize(windowBytes),
 		grpc.WithStaticConnWindowSize(windowBytes),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(maxMessageBytes)),
-		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 3 * time.Second}),
+		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: handshakeTimeout}),
 	)...)
 }

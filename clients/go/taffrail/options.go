@@ -48,6 +48,7 @@ func (c *checks) require(holds bool, message string) {
 type settings struct {
 	checks
 	clientID        string
+	rack            string
 	lazy            bool
 	secrets         secrets
 	profile         string
@@ -97,6 +98,9 @@ func WithLogger(logger *slog.Logger) Option { return func(s *settings) { s.logge
 
 // WithClientID labels the client's members in the description of a group. Default: "taffrail-go".
 func WithClientID(id string) Option { return func(s *settings) { s.clientID = id } }
+
+// WithRack makes consumers and readers use a broker with this rack, if one answers. Default: none.
+func WithRack(rack string) Option { return func(s *settings) { s.rack = rack } }
 
 // WithoutWaiting makes [Connect] return at once. Until a broker answers, records are buffered and
 // consumers wait.

@@ -5,6 +5,7 @@ package taffrail
 import (
 	"cmp"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -16,9 +17,7 @@ import (
 
 const (
 	batchHeaderBytes = 94
-	maxInFlight      = 32               // a broker remembers the offsets of so many batches
-	stallTimeout     = 15 * time.Second // an open slot gets a response at least every 10 s
-	fillTime         = time.Second      // after it a batch takes no more records, because they expire together
+	fillTime         = time.Second // after it a batch takes no more records, because they expire together
 	unnumbered       = -1
 )
 
@@ -30,6 +29,7 @@ type identity struct {
 
 // batch holds records for one partition. It takes more of them until it is sealed.
 type batch struct {
+	writer            *writer   // nil if it failed before it had a partition
 	place             Stored    // of the first record
 	created, youngest time.Time // when its first and its last record were added
 	baseMs, maxMs     int64
@@ -88,8 +88,10 @@ type writer struct {
 	lastBytes    int // size of the batch before, a guess for the next
 	nextSequence int32
 	sent         int
-	slot         uint32
-	maxInFlight  int // 0 until the slot is open
+	slot         *slot     // or nil
+	slots        []*slot   // that one, and the spare ones
+	spareAt      time.Time // earliest time for opening another spare slot
+	leader       string    // advertised address
 	leaderEpoch  *int32
 	failures     int
 	failingSince time.Time
@@ -133,20 +135,19 @@ type outbox struct {
 	identity   identity
 	needsEpoch bool
 	active     map[*writer]bool // writers with batches
-	slots      map[uint32]*writer
-	lastSlot   uint32
+	routes     *routes
 	heard      time.Time
 	err        *Error
 	onDone     func(*batch)
 }
 
-func newOutbox(s settings, onDone func(*batch)) *outbox {
+func newOutbox(s settings, onDone func(*batch), wake func(*link)) *outbox {
 	return &outbox{
 		settings:   s,
 		topics:     map[string]*topic{},
 		needsEpoch: true,
 		active:     map[*writer]bool{},
-		slots:      map[uint32]*writer{},
+		routes:     newRoutes(wake),
 		onDone:     onDone,
 	}
 }
@@ -235,6 +236,7 @@ func (o *outbox) openBatch(w *writer, now time.Time) *batch {
 		w.queue[len(w.queue)-1].sealed = true
 	}
 	b := &batch{
+		writer:   w,
 		place:    Stored{w.topic.name, w.partition, -1},
 		created:  now,
 		sequence: unnumbered,
@@ -271,40 +273,39 @@ func (o *outbox) identify(id identity) {
 	}
 }
 
-// take returns what to send now, and the time until more may be due.
-func (o *outbox) take(now time.Time) (steps []step, due time.Duration) {
+func (o *outbox) needsHome() bool {
+	for w := range o.active {
+		if w.slot == nil || o.needsEpoch || len(o.routes.home.slots) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// take returns what to send on a link now, and the time until more may be due.
+func (o *outbox) take(l *link, now time.Time) (steps []step, due time.Duration) {
 	due = time.Hour
 	for w := range o.active {
-		switch {
-		case w.identity == identity{}:
-		case w.slot != 0:
-			steps = o.appendReady(steps, w, now)
-			if w.maxInFlight > 0 && w.sent == 0 {
+		if w.identity == (identity{}) {
+			continue
+		}
+		if window := o.routes.steer(w, now); w.slot == nil {
+			due = min(due, w.retryAt.Sub(now))
+		} else if w.slot.link == l && w.sent < window {
+			if steps = o.appendReady(steps, w, window, now); w.sent == 0 {
 				due = min(due, o.settings.linger-now.Sub(w.queue[0].created))
 			}
-		case w.retryAt.After(now):
-			due = min(due, w.retryAt.Sub(now))
-		default:
-			steps = append(steps, step{request: o.open(w, now)})
 		}
+	}
+	if len(l.unsent) > 0 {
+		steps, l.unsent = append(l.unsent, steps...), nil
 	}
 	return steps, due
 }
 
-func (o *outbox) open(w *writer, now time.Time) *pb.ProduceRequest {
-	if len(o.slots) == 0 {
-		o.heard = now
-	}
-	o.lastSlot++
-	w.slot, o.slots[o.lastSlot] = o.lastSlot, w
-	return &pb.ProduceRequest{Slot: w.slot, Open: &pb.ProduceOpen{
-		Topic: w.topic.name, TopicId: w.topic.id, Partition: w.partition, LeaderEpoch: w.leaderEpoch,
-	}}
-}
-
 // appendReady adds full batches. Another one keeps growing while the partition awaits an answer.
-func (o *outbox) appendReady(steps []step, w *writer, now time.Time) []step {
-	for ; w.sent < min(len(w.queue), w.maxInFlight); w.sent++ {
+func (o *outbox) appendReady(steps []step, w *writer, window int, now time.Time) []step {
+	for ; w.sent < min(len(w.queue), window); w.sent++ {
 		b := w.queue[w.sent]
 		lingered := b.awaited || now.Sub(b.created) >= o.settings.linger
 		if !b.sealed && (w.sent > 0 || !lingered) {
@@ -318,22 +319,24 @@ func (o *outbox) appendReady(steps []step, w *writer, now time.Time) []step {
 			b.sequence = w.nextSequence
 			w.nextSequence = (w.nextSequence + int32(b.count)) & 0x7fffffff
 		}
-		steps = append(steps, step{&pb.ProduceRequest{Slot: w.slot}, b, w.identity, b.sequence})
+		steps = append(steps, step{&pb.ProduceRequest{Slot: w.slot.number}, b, w.identity, b.sequence})
 	}
 	return steps
 }
 
-func (o *outbox) onResponse(response *pb.ProduceResponse, now time.Time) {
+func (o *outbox) onResponse(l *link, response *pb.ProduceResponse, now time.Time) {
 	o.heard, o.err = now, nil
-	w := o.slots[response.GetSlot()]
-	if opened := response.GetOpened(); w != nil && opened != nil {
-		w.maxInFlight = min(int(opened.GetMaxInFlight()), maxInFlight)
-		w.leaderEpoch = &opened.LeaderEpoch
-		w.topic.partitions = max(w.topic.partitions, opened.GetPartitionCount())
-		w.topic.maxBytes = int(opened.GetMaxBatchBytes()) - batchHeaderBytes
+	l.onResponse(now)
+	s := l.slots[response.GetSlot()]
+	if opened := response.GetOpened(); s != nil && opened != nil {
+		s.onOpened(opened)
+		t := s.writer.topic
+		t.partitions = max(t.partitions, opened.GetPartitionCount())
+		t.maxBytes = int(opened.GetMaxBatchBytes()) - batchHeaderBytes
 	}
 	for _, ack := range response.GetAcks() {
-		if acked := o.slots[ack.GetSlot()]; acked != nil && acked.sent > 0 {
+		if answered := l.slots[ack.GetSlot()]; answered != nil && answered.writer.sent > 0 {
+			acked := answered.writer
 			acked.sent--
 			acked.failures, acked.err = 0, nil
 			if ack.BaseOffset != nil {
@@ -342,14 +345,18 @@ func (o *outbox) onResponse(response *pb.ProduceResponse, now time.Time) {
 			o.finish(acked, nil)
 		}
 	}
-	if w != nil && response.GetClosed() != nil {
-		o.onClosed(w, fromStatus(status.FromProto(response.GetClosed())), now)
+	switch {
+	case s == nil || response.GetClosed() == nil:
+	case s == s.writer.slot:
+		o.onClosed(s.writer, fromStatus(status.FromProto(response.GetClosed())), now)
+	default:
+		s.onSpareClosed(now)
 	}
 }
 
 func (o *outbox) onClosed(w *writer, err *Error, now time.Time) {
 	hadSent := w.sent > 0
-	o.detach(w, !err.storedNothing())
+	w.slot.drop(!err.storedNothing())
 	w.topic.gone = w.topic.gone || err.Reason == "UNKNOWN_TOPIC"
 	if err.isPassing() || err.needsNewEpoch() {
 		if w.failures++; w.failures == 1 {
@@ -368,26 +375,33 @@ func (o *outbox) onClosed(w *writer, err *Error, now time.Time) {
 	}
 }
 
-func (o *outbox) onStreamEnd(err *Error) {
-	o.err = err
-	for _, w := range o.slots {
-		o.detach(w, true)
+func (o *outbox) onStreamEnd(l *link, err *Error, now time.Time) {
+	if o.routes.onStreamEnd(l, err, now); l != o.routes.home {
+		return
 	}
+	o.err = err
 	for w := range o.active {
-		if w.failures = 0; !err.isPassing() {
+		if w.failures = 0; w.slot == nil && !err.isPassing() {
 			o.failAll(w, err)
 		}
 	}
 }
 
-// expire fails batches whose time is up, and reports whether the stream must be replaced.
-func (o *outbox) expire(now time.Time) bool {
-	stalled := len(o.slots) > 0 && len(o.active) > 0 && now.Sub(o.heard) > stallTimeout
+// close fails all batches.
+func (o *outbox) close(now time.Time) {
+	for _, l := range slices.Backward(o.routes.links) {
+		o.onStreamEnd(l, errClosed(), now)
+	}
+}
+
+// expire fails batches whose time is up, and returns the links whose streams must end.
+func (o *outbox) expire(now time.Time) []*link {
+	ending, stalled := o.routes.check(o.active, now), false
 	for w := range o.active {
 		stalled = stalled || (w.failures > 0 && now.Sub(w.failingSince) > stallTimeout)
 		for len(w.queue) > 0 && o.isOverdue(w.lastToFail(), now) {
 			if w.sent > 0 {
-				o.detach(w, true)
+				w.slot.drop(true)
 			}
 			cause := "the broker does not answer"
 			if last := cmp.Or(w.err, o.err); last != nil {
@@ -396,8 +410,14 @@ func (o *outbox) expire(now time.Time) bool {
 			timeout := o.settings.deliveryTimeout
 			o.failOldest(w, newError(codes.DeadlineExceeded, "", "not acknowledged within %v: %s", timeout, cause))
 		}
+		if len(w.queue) > 0 && w.slot != nil && w.slot.link.silent {
+			o.routes.steer(w, now) // that stream may be too full to call take
+		}
 	}
-	return stalled || o.needsEpoch
+	if stalled || o.needsEpoch {
+		ending = append(ending, o.routes.home)
+	}
+	return ending
 }
 
 // isUnanswered reports whether records are due, and the broker has long been silent.
@@ -422,14 +442,6 @@ func (w *writer) lastToFail() *batch {
 		last++
 	}
 	return w.queue[last]
-}
-
-func (o *outbox) detach(w *writer, maybeStored bool) {
-	for _, b := range w.queue[:w.sent] {
-		b.maybeStored = b.maybeStored || maybeStored
-	}
-	delete(o.slots, w.slot)
-	w.slot, w.sent, w.maxInFlight = 0, 0, 0
 }
 
 func (o *outbox) failAll(w *writer, err *Error) {

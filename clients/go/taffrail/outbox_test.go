@@ -20,7 +20,7 @@ type script struct {
 }
 
 func newScript(t *testing.T, firstSequence int32) *script {
-	s := &script{newOutbox(must(newSettings(nil)), func(*batch) {}), t, time.Unix(1, 0)}
+	s := &script{newOutbox(must(newSettings(nil)), func(*batch) {}, func(*link) {}), t, time.Unix(1, 0)}
 	s.learn("t", "id", 1, 1<<20, s.now)
 	s.identify(identity{7, 0})
 	s.writer(s.topics["t"], 0).nextSequence = firstSequence
@@ -39,9 +39,9 @@ func (s *script) addBatch(count int) (b *batch) {
 func (s *script) expectSent(want ...int32) {
 	s.t.Helper()
 	s.now = s.now.Add(time.Second)
-	s.take(s.now)
-	s.onResponse(&pb.ProduceResponse{Slot: s.lastSlot, Opened: &pb.Opened{MaxInFlight: 2, MaxBatchBytes: 1 << 20}}, s.now)
-	steps, _ := s.take(s.now)
+	s.take(s.routes.home, s.now)
+	s.onResponse(s.routes.home, &pb.ProduceResponse{Slot: s.routes.lastSlot, Opened: &pb.Opened{MaxInFlight: 2, MaxBatchBytes: 1 << 20}}, s.now)
+	steps, _ := s.take(s.routes.home, s.now)
 	var got []int32
 	for _, each := range steps {
 		got = append(got, each.identity.epoch, each.sequence)
@@ -53,7 +53,7 @@ func (s *script) expectSent(want ...int32) {
 
 func (s *script) forgetProducer() {
 	closed := statusOf("UNKNOWN_PRODUCER", "FAILED_PRECONDITION", false).Proto()
-	if s.onResponse(&pb.ProduceResponse{Slot: s.lastSlot, Closed: closed}, s.now); !s.expire(s.now) {
+	if s.onResponse(s.routes.home, &pb.ProduceResponse{Slot: s.routes.lastSlot, Closed: closed}, s.now); !slices.Contains(s.expire(s.now), s.routes.home) {
 		s.t.Error("no new stream brings a new epoch")
 	}
 	s.identify(identity{7, 1})
@@ -80,7 +80,7 @@ func TestAForgottenProducerDoesNotRepeatWhatMayBeStored(t *testing.T) {
 	s := newScript(t, 0)
 	doubtful := s.addBatch(2)
 	s.expectSent(0, 0)
-	s.onStreamEnd(newError(codes.Unavailable, "", "reset"))
+	s.onStreamEnd(s.routes.home, newError(codes.Unavailable, "", "reset"), s.now)
 	s.addBatch(1)
 	s.expectSent(0, 0, 0, 2)
 	s.forgetProducer()
@@ -115,7 +115,7 @@ func TestAnOldBatchDoesNotFailAYoungOneThatMayBeStored(t *testing.T) {
 	s.now = s.now.Add(time.Minute)
 	young := s.addBatch(1)
 	s.expectSent(0, 0, 0, 1)
-	s.onStreamEnd(newError(codes.Unavailable, "", "reset"))
+	s.onStreamEnd(s.routes.home, newError(codes.Unavailable, "", "reset"), s.now)
 	s.expire(s.now.Add(90 * time.Second))
 	expectEqual(t, young.err, nil)
 	s.expire(s.now.Add(2 * time.Minute))

@@ -8,22 +8,14 @@ import (
 	"fmt"
 	"log/slog"
 	"runtime/debug"
-	"slices"
-	"strconv"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"go.opentelemetry.io/otel/trace"
-	"google.golang.org/grpc"
-	"google.golang.org/protobuf/proto"
-
-	pb "taffrail.io/api/taffrail/v1"
 )
 
-// producer sends an outbox on one Produce stream. One goroutine opens streams and reads their
-// responses, one writes the requests, and one enforces the time limits and runs the callbacks.
+// producer sends an outbox on Produce streams. One goroutine enforces the time limits and runs the callbacks.
 type producer struct {
 	connection *connection
 	logger     *slog.Logger
@@ -36,7 +28,7 @@ type producer struct {
 
 	mu         sync.Mutex
 	outbox     *outbox
-	work       signal
+	streams    map[*link]*produceStream
 	occupied   int             // bytes of the buffer
 	line       []chan struct{} // callers that wait for room
 	finishing  signal
@@ -44,7 +36,6 @@ type producer struct {
 	pending    map[*batch]bool // until they have
 	lookups    map[string]*lookup
 	unobserved *Error // first failure since the last flush that no caller has learnt of
-	endStream  context.CancelFunc
 	refusing   bool
 	stats      ClientStats
 	watched    bool // the application reads the statistics
@@ -55,8 +46,10 @@ func startProducer(c *connection, s settings) *producer {
 		connection: c, logger: s.logger, tracer: globalTracer(), health: health{logger: s.logger, who: "producer"},
 		pending: map[*batch]bool{}, lookups: map[string]*lookup{},
 	}
-	p.outbox = newOutbox(s, p.onDone)
-	p.running.Go(p.keepStreaming)
+	p.outbox = newOutbox(s, p.onDone, p.wake)
+	home := &produceStream{link: p.outbox.routes.home}
+	p.streams = map[*link]*produceStream{home.link: home}
+	p.running.Go(func() { p.keepStreaming(home) })
 	p.running.Go(p.keepTime)
 	p.running.Go(p.keepProbing)
 	return p
@@ -97,7 +90,7 @@ func (p *producer) hurry() (batches, parked []chan struct{}) {
 			parked = append(parked, waiting.left)
 		}
 	}
-	p.work.notify()
+	p.wakeAll()
 	return batches, parked
 }
 
@@ -122,7 +115,7 @@ func (p *producer) refuseRecords() {
 func (p *producer) stop() {
 	p.running.Wait()
 	p.mu.Lock()
-	p.outbox.onStreamEnd(errClosed())
+	p.outbox.close(time.Now())
 	p.mu.Unlock()
 	p.reporters.enter()
 	defer p.reporters.exit()
@@ -137,11 +130,10 @@ func (p *producer) keepTime() {
 	for checked := time.Now(); life.Err() == nil; {
 		p.mu.Lock()
 		if time.Since(checked) >= 250*time.Millisecond {
-			if checked = time.Now(); p.outbox.expire(checked) && p.endStream != nil {
-				p.endStream()
-			}
+			checked = time.Now()
+			p.endStreams(p.outbox.expire(checked))
 			p.expireParked(checked)
-			p.work.notify()
+			p.wakeAll()
 		}
 		finishing := p.finishing.wait()
 		p.mu.Unlock()
@@ -236,124 +228,4 @@ func (p *producer) probe() {
 		}
 	}
 	p.health.failed(err, time.Now())
-}
-
-func (p *producer) keepStreaming() {
-	life := p.connection.life
-	for failures := 0; life.Err() == nil; {
-		p.mu.Lock()
-		isIdle, work := len(p.outbox.active) == 0, p.work.wait()
-		p.mu.Unlock()
-		if isIdle {
-			await(life, work, time.Hour)
-			continue
-		}
-		err := p.connection.use(life, func(ctx context.Context, channel *grpc.ClientConn) error {
-			return p.produce(ctx, pb.NewLogServiceClient(channel), func() { failures = 0 })
-		})
-		p.mu.Lock()
-		p.endStream = nil
-		p.outbox.onStreamEnd(err)
-		p.mu.Unlock()
-		p.health.failed(err, time.Now())
-		failures++
-		sleep(life, err.backoff(failures))
-	}
-}
-
-// produce runs one stream. It always ends with an error.
-func (p *producer) produce(ctx context.Context, stub pb.LogServiceClient, heard func()) error {
-	if err := p.identify(ctx, stub); err != nil {
-		return err
-	}
-	var writing sync.WaitGroup
-	defer writing.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	p.mu.Lock()
-	p.endStream = cancel
-	p.mu.Unlock()
-	stream, err := stub.Produce(ctx)
-	if err != nil {
-		return err
-	}
-	writing.Go(func() { p.write(ctx, stream) })
-	for {
-		response, err := stream.Recv()
-		if err != nil {
-			return err
-		}
-		heard()
-		p.health.answered()
-		p.mu.Lock()
-		p.outbox.onResponse(response, time.Now())
-		p.work.notify()
-		p.mu.Unlock()
-	}
-}
-
-func (p *producer) identify(ctx context.Context, stub pb.LogServiceClient) error {
-	p.mu.Lock()
-	needed, last := p.outbox.needsEpoch, p.outbox.identity
-	p.mu.Unlock()
-	if !needed {
-		return nil
-	}
-	request := &pb.InitProducerRequest{}
-	if last != (identity{}) {
-		request.ProducerId, request.ProducerEpoch = &last.producerID, &last.epoch
-	}
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
-	defer cancel()
-	answer, err := stub.InitProducer(ctx, request)
-	if err == nil {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.outbox.identify(identity{answer.GetProducerId(), answer.GetProducerEpoch()})
-	}
-	return err
-}
-
-// write sends requests until the stream ends. The reader of the responses learns why.
-func (p *producer) write(ctx context.Context, stream pb.LogService_ProduceClient) {
-	partsBytes := sync.OnceValue(func() int {
-		headers, _ := stream.Header()
-		limit, _ := strconv.Atoi(strings.Join(headers.Get("taffrail-parts"), ""))
-		return limit
-	})
-	for ctx.Err() == nil {
-		p.mu.Lock()
-		steps, due := p.outbox.take(time.Now())
-		work := p.work.wait()
-		p.mu.Unlock()
-		if len(steps) == 0 {
-			await(ctx, work, due)
-			continue
-		}
-		limit := 0
-		if slices.ContainsFunc(steps, func(s step) bool { return s.batch != nil }) {
-			limit = partsBytes() // does not wait, because a slot has been opened
-		}
-		var parts []*pb.ProduceRequest
-		size := 0
-		for _, each := range steps {
-			request := each.complete(p.outbox.settings.compression)
-			more := proto.Size(request) + 8
-			if len(parts) > 0 && size+more > limit {
-				_ = stream.Send(inOne(parts))
-				parts, size = nil, 0
-			}
-			parts, size = append(parts, request), size+more
-		}
-		if stream.Send(inOne(parts)) != nil {
-			return
-		}
-	}
-}
-
-func inOne(parts []*pb.ProduceRequest) *pb.ProduceRequest {
-	if len(parts) == 1 {
-		return parts[0]
-	}
-	return &pb.ProduceRequest{Parts: parts}
 }

@@ -24,7 +24,14 @@ const (
 	profileVariable = "TAFFRAIL_PROFILE"
 )
 
-var profileKeys = []string{"bootstrap", "tls-ca", "tls-cert", "tls-key", "token-file"}
+var profileKeys = []string{"bootstrap", "tls-ca", "tls-cert", "tls-key", "token-file", "rack"}
+
+// profile names a cluster, and the client's credentials and rack there.
+type profile struct {
+	addresses []string
+	files     Credentials
+	rack      string
+}
 
 // environment has the signature of os.LookupEnv.
 type environment func(name string) (string, bool)
@@ -39,27 +46,26 @@ func (e environment) get(name string) string {
 
 // resolve completes the caller's arguments as the command line does. An address without the name of
 // a profile needs no more.
-func resolve(bootstrap, name string, files Credentials, env environment) ([]string, Credentials, error) {
+func resolve(bootstrap, name string, files Credentials, env environment) (found profile, err error) {
+	found.addresses = strings.Split(bootstrap, ",")
 	if bootstrap == "" || name != "" {
-		address, found, err := loadProfile(bootstrap, name, env)
-		if err != nil {
-			return nil, files, err
+		if found, err = loadProfile(bootstrap, name, env); err != nil {
+			return profile{}, err
 		}
-		bootstrap, files = address, files.or(found)
 	}
-	if (files.TLSCert == "") != (files.TLSKey == "") {
-		return nil, files, errors.New("tls-cert and tls-key belong together: set both or none")
+	if found.files = files.or(found.files); (found.files.TLSCert == "") != (found.files.TLSKey == "") {
+		return profile{}, errors.New("tls-cert and tls-key belong together: set both or none")
 	}
-	addresses := strings.Split(bootstrap, ",")
+	addresses := found.addresses
 	for i := range addresses {
 		addresses[i] = strings.TrimSpace(addresses[i])
 		host, port, err := net.SplitHostPort(addresses[i])
 		number, _ := strconv.Atoi(port)
 		if err != nil || host == "" || strings.ContainsAny(host, "/ ") || number < 1 || number > 65535 {
-			return nil, files, fmt.Errorf("expected host:port or [IPv6]:port, but found %q", addresses[i])
+			return profile{}, fmt.Errorf("expected host:port or [IPv6]:port, but found %q", addresses[i])
 		}
 	}
-	return addresses, files, nil
+	return found, nil
 }
 
 // or takes the CAs and the identity from the first that has them. It never mixes two identities.
@@ -76,7 +82,7 @@ func credentialsFrom(path func(key string) string) Credentials {
 	return Credentials{path("tls-ca"), path("tls-cert"), path("tls-key"), path("token-file")}
 }
 
-func loadProfile(bootstrap, name string, env environment) (string, Credentials, error) {
+func loadProfile(bootstrap, name string, env environment) (profile, error) {
 	systemHome, _ := os.UserHomeDir() // without one, there is no usual file
 	home := cmp.Or(env.get("HOME"), systemHome)
 	usual := filepath.Join(cmp.Or(env.get("XDG_CONFIG_HOME"), filepath.Join(home, ".config")), "taffrail")
@@ -111,7 +117,11 @@ func loadProfile(bootstrap, name string, env environment) (string, Credentials, 
 		}
 		return filepath.Join(filepath.Dir(file.path), stored[key])
 	})
-	return cmp.Or(address, stored["bootstrap"], "localhost:9650"), variables.or(files), err
+	return profile{
+		addresses: strings.Split(cmp.Or(address, stored["bootstrap"], "localhost:9650"), ","),
+		files:     variables.or(files),
+		rack:      cmp.Or(strings.TrimSpace(override("TAFFRAIL_CLIENT_RACK")), stored["rack"]),
+	}, err
 }
 
 type profileFile struct {

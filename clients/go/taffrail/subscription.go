@@ -176,8 +176,9 @@ func (s *subscription) close(ctx context.Context) {
 }
 
 func (s *subscription) keepStreaming(ctx context.Context) {
+	rack := rackSearch{subscription: s}
 	for failures := 0; ; {
-		err := s.connection.use(ctx, func(ctx context.Context, channel *grpc.ClientConn) error {
+		err := rack.run(ctx, func(ctx context.Context, channel *grpc.ClientConn) error {
 			return s.consume(ctx, pb.NewGroupServiceClient(channel), func() { failures = 0 })
 		})
 		s.mu.Lock()

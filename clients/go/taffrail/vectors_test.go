@@ -173,13 +173,14 @@ func TestProfiles(t *testing.T) {
 			must(0, os.WriteFile(filepath.Join(root, name), []byte(text), 0o600))
 		}
 		each.Variables["HOME"] = root + "/home"
-		addresses, files, err := resolve("", each.Profile, Credentials{}, func(name string) (string, bool) {
+		resolved, err := resolve("", each.Profile, Credentials{}, func(name string) (string, bool) {
 			value, isSet := each.Variables[name]
 			return value, isSet
 		})
+		files := resolved.files
 		found := map[string]string{
-			"bootstrap": strings.Join(addresses, ","),
-			"tls-ca":    files.TLSCA, "tls-cert": files.TLSCert, "tls-key": files.TLSKey, "token-file": files.TokenFile,
+			"bootstrap": strings.Join(resolved.addresses, ","), "rack": resolved.rack,
+			"tls-ca": files.TLSCA, "tls-cert": files.TLSCert, "tls-key": files.TLSKey, "token-file": files.TokenFile,
 		}
 		maps.DeleteFunc(found, func(_, value string) bool { return value == "" || err != nil })
 		if !maps.Equal(found, each.Expected) {
