@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-import { isIP, type Socket } from "node:net";
+import { connect, isIP, type Socket } from "node:net";
 import {
   create,
   type DescMessage,
   type DescMethod,
   type DescMethodBiDiStreaming,
+  type DescMethodServerStreaming,
   type DescMethodUnary,
   fromBinary,
   type MessageInitShape,
@@ -13,8 +14,10 @@ import {
 } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
 import { fromCall, TaffrailError } from "./errors.js";
+import { onAbort } from "./waiting.js";
 
 export const MAX_MESSAGE_BYTES = 256 << 20;
+export const HANDSHAKE_MS = 3_000;
 const CLUSTER_ID = "taffrail-cluster-id";
 const OPTIONS: grpc.ChannelOptions = {
   "grpc.primary_user_agent": "taffrail-node",
@@ -34,16 +37,59 @@ export class Channel {
   readonly #client: grpc.Client;
   #call?: grpc.ClientUnaryCall;
   readonly #sockets: Socket[] = [];
+  #portCheck?: Socket;
   #cancelled?: TaffrailError;
 
   constructor(
-    private readonly address: string,
+    readonly address: string,
     credentials: grpc.ChannelCredentials,
     /** Shared by all channels. The first response keeps the later calls in its cluster. */
     private readonly metadata: grpc.Metadata,
   ) {
     watchSockets(credentials, (socket) => this.#sockets.push(socket));
     this.#client = new grpc.Client(`dns:///${address}`, credentials, OPTIONS);
+  }
+
+  /**
+   * Rejects unless the address accepts a connection. grpc-js cannot cancel its own attempt, so an address
+   * that drops packets would keep the process alive for minutes.
+   */
+  checkPort(): Promise<void> {
+    return new Promise((resolve, reject) => {
+      if (this.#cancelled) throw this.#cancelled;
+      const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(this.address) ?? [];
+      const socket = (this.#portCheck = connect(
+        { host, port: Number(port), timeout: HANDSHAKE_MS },
+        resolve,
+      ));
+      for (const event of ["connect", "timeout", "error"]) socket.on(event, () => socket.destroy());
+      socket.on("close", () => reject(new TaffrailError(`${this.address}: no connection`, "UNAVAILABLE")));
+    });
+  }
+
+  /** Takes the first response of a call, and cancels it. It may run beside a stream. */
+  firstResponse<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodServerStreaming<I, O>,
+    request: MessageInitShape<I>,
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): Promise<MessageShape<O>> {
+    const call = this.#client.makeServerStreamRequest(
+      pathOf(method),
+      encoder(method.input),
+      (received) => fromBinary(method.output, received),
+      request,
+      this.metadata,
+      { deadline: Date.now() + timeoutMs },
+    );
+    const forget = onAbort(signal, () => call.cancel());
+    return new Promise<MessageShape<O>>((resolve, reject) => {
+      call.on("data", resolve).on("error", (error: grpc.ServiceError) => reject(this.#failure(error)));
+      call.on("end", () => reject(new TaffrailError(`${this.address}: no response`, "UNAVAILABLE")));
+    }).finally(() => {
+      forget();
+      call.cancel();
+    });
   }
 
   unary<I extends DescMessage, O extends DescMessage>(
@@ -115,6 +161,12 @@ export class Channel {
     return error.metadata ? fromCall(error, this.address) : new TaffrailError(error.message, "INTERNAL");
   }
 
+  /** True if the last response named the client's cluster. Older brokers ignore the id that a call expects. */
+  get isInCluster(): boolean {
+    const [id] = this.headers.get(CLUSTER_ID);
+    return id !== undefined && id === this.metadata.get(CLUSTER_ID)[0];
+  }
+
   /** False if the last call found no connection. Its peer is then the target, not an address. */
   get hasSent(): boolean {
     return !/^(dns:|unknown)/.test(this.#call?.getPeer() ?? "unknown");
@@ -129,6 +181,7 @@ export class Channel {
   cancel(why: string): void {
     this.#cancelled ??= new TaffrailError(`${this.address}: ${why}`, "UNAVAILABLE");
     this.#call?.cancel();
+    this.#portCheck?.destroy();
   }
 
   cancelUnlessConnected(): void {
@@ -139,6 +192,12 @@ export class Channel {
   close(): void {
     this.cancel("the call is over");
     this.#client.close();
+  }
+
+  /** Also closes the sockets, which grpc-js leaves open while the other side does not answer. */
+  destroy(): void {
+    this.close();
+    this.#sockets.forEach((socket) => socket.destroy());
   }
 }
 

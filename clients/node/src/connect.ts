@@ -42,6 +42,7 @@ const OPTIONS = {
   warn: check.callback,
   profile: lenient.text,
   clientId: check.name,
+  rack: check.text,
   waitForBroker: check.flag,
   signal: lenient.signal,
 };
@@ -61,6 +62,7 @@ export async function connect(
   const { profile, clientId = "taffrail-node", waitForBroker = true, signal } = given;
   const settings = { ...DEFAULTS, ...picked(given, DEFAULTS) };
   const cluster = resolveProfile(addresses?.join(), profile, picked(given, CREDENTIALS), process.env);
+  cluster.rack = given.rack || cluster.rack;
   const connection = new Connection(cluster, settings.requestTimeoutMs, new Log(settings.warn));
   const codec = await loadCodec(settings.compression);
   signal?.throwIfAborted();

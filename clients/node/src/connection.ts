@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
-import { Channel } from "./channel.js";
+import { Channel, HANDSHAKE_MS } from "./channel.js";
 import { channelCredentials } from "./credentials.js";
 import {
   asFailure,
@@ -19,7 +19,6 @@ import type { TraceHeaders } from "./tracing.js";
 import { onAbort, Signal } from "./waiting.js";
 
 export const ATTEMPT_MS = 10_000;
-const HANDSHAKE_MS = 3_000;
 const SPARE_MS = 5_000; // an idle connection may break unnoticed
 const PROBE_MS = 1_000;
 
@@ -50,6 +49,10 @@ export class Connection {
     this.#profile = profile;
     channelCredentials(profile.files);
     this.#current = Math.floor(Math.random() * profile.addresses.length); // spreads the clients
+  }
+
+  get rack(): string | undefined {
+    return this.#profile.rack;
   }
 
   get isClosed(): boolean {
@@ -154,7 +157,7 @@ export class Connection {
   async use<T>(work: (channel: Channel) => Promise<T>, signal?: AbortSignal, reuse = false): Promise<T> {
     if (this.#closed) throw closed();
     const index = this.#current;
-    const channel = (reuse && this.#takeSpare(index)) || this.#open(this.#profile.addresses[index] as string);
+    const channel = (reuse && this.#takeSpare(index)) || this.open(this.#profile.addresses[index] as string);
     const handshake = setTimeout(() => channel.cancelUnlessConnected(), HANDSHAKE_MS).unref();
     const forget = onAbort(signal, () => channel.cancel("the call was aborted"));
     this.#channels.add(channel);
@@ -178,6 +181,27 @@ export class Connection {
     }
   }
 
+  /** Lends a channel to an advertised address, and closes it afterwards. Its failure is no outage. */
+  async useAt(
+    target: string | Channel,
+    work: (channel: Channel) => Promise<void>,
+    signal?: AbortSignal,
+  ): Promise<void> {
+    const channel = typeof target === "string" ? this.open(target) : target;
+    const handshake = setTimeout(() => channel.cancelUnlessConnected(), HANDSHAKE_MS).unref();
+    const forget = onAbort(signal, () => channel.cancel("the call was aborted"));
+    this.#channels.add(channel);
+    try {
+      if (this.#closed) throw closed();
+      await work(channel);
+    } finally {
+      forget();
+      clearTimeout(handshake);
+      this.#channels.delete(channel);
+      channel.close();
+    }
+  }
+
   #takeSpare(index: number): Channel | undefined {
     const spare = this.#spare;
     this.#spare = undefined;
@@ -186,13 +210,15 @@ export class Connection {
     return undefined;
   }
 
-  #open(address: string): Channel {
+  /** Opens a channel, which the caller closes. Only the addresses of the list may name the client's cluster. */
+  open(address: string): Channel {
     try {
       const credentials = channelCredentials(this.#profile.files, (message) => {
         if (!this.#closed)
           this.log.tally("token", 1, (count) => `${message} (${count} times); the client keeps trying`);
       });
-      return new Channel(address, credentials, this.#metadata);
+      const isListed = this.#profile.addresses.includes(address);
+      return new Channel(address, credentials, isListed ? this.#metadata : this.#metadata.clone());
     } catch (error) {
       throw new TaffrailError(String(error), "UNAVAILABLE"); // a file may be missing while it is renewed
     }

@@ -69,6 +69,11 @@ export function backoffMs(failures: number, error?: TaffrailError): number {
   return Math.max(error?.retryAfterMs ?? 0, (1 + Math.random()) * 12.5 * 2 ** Math.min(failures, 5));
 }
 
+/** Returns the time until the next attempt at an advertised address. */
+export function addressBackoffMs(failures: number): number {
+  return failures && Math.min(500 * 2 ** failures, 30_000);
+}
+
 export function fromStatus(status: Status): TaffrailError {
   const infos = status.details.map((detail) => anyUnpack(detail, ErrorInfoSchema));
   const info = infos.find((each) => each?.domain === "taffrail.io");

@@ -45,6 +45,8 @@ export interface ConnectOptions extends Partial<Settings>, Credentials, Abortabl
   profile?: string;
   /** Label of this client's members in their groups. Default: "taffrail-node". */
   clientId?: string;
+  /** Makes consumers and readers use a broker with this `rack`, if one answers. Default: none. */
+  rack?: string;
   /** If false, `connect` needs no broker. Records are buffered, and consumers wait. Default: true. */
   waitForBroker?: boolean;
 }

@@ -14,11 +14,10 @@ import {
 import type { ProduceRequestSchema, ProduceResponse } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Settings } from "./options.js";
 import type { Stored } from "./records.js";
+import { type Link, Routes, type Slot, STALL_MS } from "./routes.js";
 import { sampledTrace, type TraceHeaders } from "./tracing.js";
 
 export const BATCH_HEADER_BYTES = 94;
-const MAX_IN_FLIGHT = 32; // a broker remembers the offsets of so many batches
-const STALL_MS = 15_000; // an open slot gets a response at least every 10 s
 const SEAL_MS = 1_000; // after the linger, because the records of a batch share one time limit
 
 export type OutboxSettings = Settings & { codec?: Codec };
@@ -80,13 +79,17 @@ export class Topic {
 }
 
 /** Queue of a partition. Its first `sent` batches wait for answers on the slot. */
-class Writer {
+export class Writer {
   readonly queue: Batch[] = [];
   nextSequence = 0;
   sent = 0;
-  slot = 0;
-  /** 0 until the slot is open. */
-  maxInFlight = 0;
+  slot?: Slot;
+  /** That slot, and the spare ones. */
+  readonly slots = new Map<Link, Slot>();
+  /** Earliest time for opening another spare slot. */
+  spareAt = 0;
+  /** Advertised address. */
+  leader = "";
   leaderEpoch?: number;
   failures = 0;
   failingSince = 0;
@@ -122,9 +125,7 @@ export class Outbox {
   acknowledged = 0;
   identity?: Identity;
   needsEpoch = true;
-  readonly #slots = new Map<number, Writer>();
-  #lastSlot = 0;
-  #heard = 0;
+  readonly routes = new Routes();
   #error?: TaffrailError;
 
   constructor(
@@ -194,50 +195,40 @@ export class Outbox {
 
   /** Returns whether all batches only wait for more records. */
   isLingering(): boolean {
-    return [...this.active].every((writer) => writer.maxInFlight > 0 && writer.sent === 0);
+    return [...this.active].every((writer) => writer.slot?.maxInFlight && writer.sent === 0);
   }
 
   pending(): Batch[] {
     return [...this.active].flatMap((writer) => writer.queue);
   }
 
-  // The stream
+  // The streams
 
   identify(identity: Identity): void {
     [this.identity, this.needsEpoch] = [identity, false];
     this.topics.forEach((topic) => topic.writers.forEach((writer) => (writer.identity ??= identity)));
   }
 
-  /** Returns what to send now, and the time at which more may be due. */
-  take(now: number): { requests: Request[]; due: number } {
-    const requests: Request[] = [];
+  /** Adds what to send now to `unsent` of the links. Returns the time at which more may be due. */
+  take(now: number): number {
     let due = Infinity;
     for (const writer of this.active) {
       if (!writer.identity) continue;
-      if (writer.slot) {
-        requests.push(...this.#ready(writer, writer.identity, now));
-        const [oldest] = writer.queue;
-        if (oldest && writer.maxInFlight && !writer.sent)
-          due = Math.min(due, oldest.created + this.settings.lingerMs);
-      } else if (writer.retryAt > now) {
+      const window = this.routes.steer(writer, now);
+      if (!writer.slot) {
         due = Math.min(due, writer.retryAt);
-      } else {
-        requests.push(this.#open(writer, now));
+      } else if (writer.sent < window) {
+        writer.slot.link.unsent.push(...this.#ready(writer.slot, window, writer.identity, now));
+        const [oldest] = writer.queue;
+        if (oldest && !writer.sent) due = Math.min(due, oldest.created + this.settings.lingerMs);
       }
     }
-    return { requests, due };
-  }
-
-  #open(writer: Writer, now: number): Request {
-    if (this.#slots.size === 0) this.#heard = now;
-    this.#slots.set((writer.slot = ++this.#lastSlot), writer);
-    const { topic, partition, leaderEpoch, slot } = writer;
-    return { slot, open: { topic: topic.name, topicId: topic.id, partition, leaderEpoch } };
+    return due;
   }
 
   /** Yields full batches. Another one keeps growing while the partition awaits an answer. */
-  *#ready(writer: Writer, identity: Identity, now: number): Generator<Request> {
-    for (const batch of writer.queue.slice(writer.sent, writer.maxInFlight)) {
+  *#ready({ writer, number }: Slot, window: number, identity: Identity, now: number): Generator<Request> {
+    for (const batch of writer.queue.slice(writer.sent, window)) {
       const lingered = batch.awaited || now >= batch.created + this.settings.lingerMs;
       if (!batch.sealed && (writer.sent || !lingered)) return;
       // Each further batch in flight would postpone the failure of the oldest one.
@@ -259,7 +250,7 @@ export class Outbox {
         maxTimestampMs: BigInt(batch.maxMs),
       };
       yield {
-        slot: writer.slot,
+        slot: number,
         expectedBaseOffset: batch.expectedOffset,
         batches: [encoded],
         ...batch.trace,
@@ -267,17 +258,18 @@ export class Outbox {
     }
   }
 
-  onResponse({ slot, opened, acks, closed }: ProduceResponse, now: number): void {
-    [this.#heard, this.#error] = [now, undefined];
-    const writer = this.#slots.get(slot);
-    if (writer && opened) {
-      writer.maxInFlight = Math.min(opened.maxInFlight, MAX_IN_FLIGHT);
-      writer.leaderEpoch = opened.leaderEpoch;
-      writer.topic.partitionCount = Math.max(writer.topic.partitionCount, opened.partitionCount);
-      writer.topic.maxBytes = opened.maxBatchBytes - BATCH_HEADER_BYTES;
+  onResponse(link: Link, { slot: number, opened, acks, closed }: ProduceResponse, now: number): void {
+    this.#error = undefined;
+    link.onResponse(now);
+    const slot = link.slots.get(number);
+    if (slot && opened) {
+      const { topic } = slot.writer;
+      slot.onOpened(opened);
+      topic.partitionCount = Math.max(topic.partitionCount, opened.partitionCount);
+      topic.maxBytes = opened.maxBatchBytes - BATCH_HEADER_BYTES;
     }
     for (const ack of acks) {
-      const acked = this.#slots.get(ack.slot);
+      const acked = link.slots.get(ack.slot)?.writer;
       if (!acked) continue;
       [acked.sent, acked.failures, acked.error] = [acked.sent - 1, 0, undefined];
       const offset = ack.baseOffset === undefined ? undefined : Number(ack.baseOffset);
@@ -285,12 +277,14 @@ export class Outbox {
       this.acknowledged += batch.count;
       batch.settle({ topic: acked.topic.name, partition: acked.partition, offset });
     }
-    if (writer && closed) this.#onClosed(writer, fromStatus(closed), now);
+    if (!slot || !closed) return;
+    if (slot === slot.writer.slot) this.#onClosed(slot.writer, fromStatus(closed), now);
+    else slot.onSpareClosed(now);
   }
 
   #onClosed(writer: Writer, error: TaffrailError, now: number): void {
     const hadSent = writer.sent > 0;
-    this.#detach(writer, !storedNothing(error));
+    writer.slot?.drop(!storedNothing(error));
     writer.topic.gone ||= error.reason === "UNKNOWN_TOPIC";
     if (isPassing(error) || needsNewEpoch(error)) {
       if (writer.failures++ === 0) writer.failingSince = now;
@@ -303,18 +297,26 @@ export class Outbox {
     }
   }
 
-  onStreamEnd(error: TaffrailError): void {
+  onStreamEnd(link: Link, error: TaffrailError, now: number): void {
+    this.routes.onStreamEnd(link, error, now);
+    if (link !== this.routes.home) return;
     this.#error = error;
-    this.#slots.forEach((writer) => this.#detach(writer, true));
     for (const writer of this.active) {
       writer.failures = 0;
-      while (writer.queue.length > 0 && !isPassing(error)) this.#failOldest(writer, error);
+      while (writer.queue.length > 0 && !writer.slot && !isPassing(error)) this.#failOldest(writer, error);
     }
   }
 
-  /** Fails batches whose time is up. Returns whether the stream must be replaced. */
-  expire(now: number): boolean {
-    let stalled = this.#slots.size > 0 && this.active.size > 0 && now - this.#heard > STALL_MS;
+  /** Fails all batches with a final error. */
+  close(error: TaffrailError, now: number): void {
+    this.routes.links.forEach((link) => this.routes.onStreamEnd(link, error, now));
+    this.onStreamEnd(this.routes.home, error, now);
+  }
+
+  /** Fails batches whose time is up. Returns the links whose streams must end. */
+  expire(now: number): Set<Link> {
+    const ending = this.routes.check(this.active, now);
+    let stalled = false;
     const timeoutMs = this.settings.deliveryTimeoutMs;
     for (const writer of this.active) {
       stalled ||= writer.failures > 0 && now - writer.failingSince > STALL_MS;
@@ -323,13 +325,13 @@ export class Outbox {
         batch.sealed ||= now - batch.created >= this.settings.lingerMs + SEAL_MS;
       }
       while (this.#isOverdue(writer.lastToFailWithOldest(), now)) {
-        if (writer.sent) this.#detach(writer, true);
+        if (writer.sent) writer.slot?.drop(true);
         const cause = (writer.error ?? this.#error)?.message ?? "the broker does not answer";
         const message = `not acknowledged within ${timeoutMs} ms: ${cause}`;
         this.#failOldest(writer, new TaffrailError(message, "DEADLINE_EXCEEDED"));
       }
     }
-    return stalled || this.needsEpoch;
+    return stalled || this.needsEpoch ? ending.add(this.routes.home) : ending;
   }
 
   #isOverdue(batch: Batch | undefined, now: number): boolean {
@@ -337,12 +339,6 @@ export class Outbox {
   }
 
   // Failures
-
-  #detach(writer: Writer, maybeStored: boolean): void {
-    writer.queue.slice(0, writer.sent).forEach((batch) => (batch.maybeStored ||= maybeStored));
-    this.#slots.delete(writer.slot);
-    writer.slot = writer.sent = writer.maxInFlight = 0;
-  }
 
   /** Gives up on a batch, so that no other record ever gets its sequence in this epoch. */
   #failOldest(writer: Writer, error: TaffrailError): void {

@@ -7,19 +7,19 @@ import { loadCodec } from "./compression.js";
 import { ATTEMPT_MS, type Connection } from "./connection.js";
 import { asFailure, backoffMs, closed, isPassing, TaffrailError, withOutcome } from "./errors.js";
 import { AdminService } from "./generated/taffrail/v1/admin_service_pb.js";
-import { LogService, Partitioner } from "./generated/taffrail/v1/log_service_pb.js";
+import { Partitioner } from "./generated/taffrail/v1/log_service_pb.js";
 import { Outage } from "./log.js";
-import { type Batch, Outbox, type OutboxSettings, partitionOf, type Request, type Topic } from "./outbox.js";
+import { type Batch, Outbox, type OutboxSettings, partitionOf, type Topic } from "./outbox.js";
 import type { Stored } from "./records.js";
 import type { ClientStats } from "./stats.js";
+import { Streams } from "./streams.js";
 import { unlessAborted } from "./waiting.js";
 
-const REQUEST_OVERHEAD_BYTES = 400; // at most, beside its records and its trace
 const TURN_MS = 20; // after which a loop of sends gives way to the event loop
 const LONG_LINGER_MS = 1_000;
 const now = (): number => performance.now();
 
-/** Sender of an Outbox on one Produce stream. */
+/** Sender of an Outbox on Produce streams. */
 export class Producer {
   /** First failure of a record whose caller had stopped waiting. */
   unreported?: TaffrailError;
@@ -27,8 +27,7 @@ export class Producer {
   readonly #admission: Admission;
   readonly #outage: Outage;
   readonly #describing = new Set<string>();
-  #stream?: { channel: Channel; send: (request: Request) => void };
-  #streaming?: Promise<void>;
+  readonly #streams: Streams;
   #timer?: NodeJS.Timeout;
   #watch?: NodeJS.Timeout;
   #pumpQueued = false;
@@ -44,6 +43,7 @@ export class Producer {
     this.#outbox = new Outbox(settings, dropped);
     this.#admission = new Admission(this.#outbox, settings, (name) => void this.#describe(name), dropped);
     this.#outage = new Outage("the producer", connection.log);
+    this.#streams = new Streams(connection, this.#outbox, this.#outage, () => this.#pumpSoon());
   }
 
   send(name: string, record: Prepared, partition?: number, signal?: AbortSignal): Promise<Stored> {
@@ -202,7 +202,7 @@ export class Producer {
 
   /** Fails all records with a final error. */
   drop(error: TaffrailError): void {
-    this.#outbox.onStreamEnd(error);
+    this.#outbox.close(error, now());
     this.#admission.fail(error);
   }
 
@@ -210,12 +210,12 @@ export class Producer {
   async stop(): Promise<void> {
     this.refuseRecords();
     this.drop(closed());
-    await this.#streaming;
+    await this.#streams.ended();
     clearTimeout(this.#timer);
     clearTimeout(this.#watch);
   }
 
-  // The stream
+  // The streams
 
   #pumpSoon(): void {
     if (this.#pumpQueued) return;
@@ -229,22 +229,17 @@ export class Producer {
   #pump(): void {
     clearTimeout(this.#timer);
     this.#admission.admit();
-    if (this.#outbox.active.size === 0) return this.#stream?.channel.unref();
+    const due = this.#outbox.take(now());
+    this.#streams.flush();
+    if (this.#outbox.active.size === 0) return this.#streams.setIdle(true);
     this.#keepTime();
-    this.#streaming ??= this.#keepStreaming().finally(() => {
-      this.#streaming = undefined;
-      this.#pumpSoon();
-    });
-    if (!this.#stream) return;
-    const { requests, due } = this.#outbox.take(now());
-    const limit = Number(this.#stream.channel.headers.get("taffrail-parts")[0] ?? 0);
-    inParts(requests, limit).forEach(this.#stream.send);
     if (due < Infinity)
       this.#timer = setTimeout(() => this.#pump(), Math.max(1, Math.min(due - now(), LONG_LINGER_MS)));
-    if (due - now() > LONG_LINGER_MS && this.#admission.records === 0 && this.#outbox.isLingering()) {
-      // The end of the program flushes them.
-      [this.#timer, this.#watch, this.#stream.channel].forEach((handle) => handle?.unref());
-    }
+    // The end of the program flushes them.
+    const isIdle =
+      due - now() > LONG_LINGER_MS && this.#admission.records === 0 && this.#outbox.isLingering();
+    if (isIdle) [this.#timer, this.#watch].forEach((handle) => handle?.unref());
+    this.#streams.setIdle(isIdle);
   }
 
   /** Enforces the time limits and keeps the process alive, as long as there are records. */
@@ -252,65 +247,15 @@ export class Producer {
     this.#watch?.ref();
     this.#watch ??= setTimeout(() => {
       this.#watch = undefined;
-      if (this.#outbox.expire(now())) this.#stream?.channel.cancel("the stream makes no progress");
+      this.#outbox.expire(now()).forEach((link) => this.#streams.cancel(link));
       this.#admission.expire(this.connection.healthy ? null : this.connection.lastError);
       if (this.#admission.records > 0) this.#keepTime();
       this.#pump();
     }, 250);
-  }
-
-  async #keepStreaming(): Promise<void> {
-    for (let failures = 0; this.#outbox.active.size > 0;) {
-      const error = await this.connection
-        .use((channel) => this.#produce(channel, () => (failures = 0)))
-        .then(() => new TaffrailError("the broker ended the stream", "UNAVAILABLE"), asFailure);
-      this.#stream = undefined;
-      this.#outbox.onStreamEnd(error);
-      if (this.#outbox.active.size > 0) this.#outage.failed(error, now());
-      await this.connection.sleep(backoffMs(++failures, error));
-    }
-  }
-
-  async #produce(channel: Channel, heard: () => void): Promise<void> {
-    if (this.#outbox.needsEpoch) {
-      const answer = await channel.unary(
-        LogService.method.initProducer,
-        { ...this.#outbox.identity },
-        ATTEMPT_MS,
-      );
-      this.#outbox.identify({ producerId: answer.producerId, producerEpoch: answer.producerEpoch });
-    }
-    const { send, ended } = channel.stream(LogService.method.produce, (response) => {
-      heard();
-      this.connection.reached();
-      this.#outage.reached(now());
-      this.#outbox.onResponse(response, now());
-      this.#pumpSoon();
-    });
-    this.#stream = { channel, send };
-    this.#pumpSoon();
-    await ended;
   }
 }
 
 /** A function of its own, so that the promise does not keep the record. */
 function storedAt(first: Promise<Stored>, index: number): Promise<Stored> {
   return first.then((stored) => shifted(stored, index));
-}
-
-/** Joins requests, because each message costs more than its bytes. */
-function inParts(requests: Request[], limit: number): Request[] {
-  const messages: Request[][] = [];
-  let size = Infinity;
-  for (const request of requests) {
-    const trace = (request.traceparent?.length ?? 0) + (request.tracestate?.length ?? 0);
-    const more = REQUEST_OVERHEAD_BYTES + trace + (request.batches?.[0]?.records?.length ?? 0);
-    if (size + more > limit) {
-      messages.push([]);
-      size = 0;
-    }
-    messages.at(-1)?.push(request);
-    size += more;
-  }
-  return messages.map((parts) => (parts.length > 1 ? { parts } : (parts[0] as Request)));
 }

@@ -13,7 +13,7 @@ const IN_MEMORY = [
   ["tokenFile", "token"],
 ] as const;
 const IDENTITY = ["tlsCert", "tlsCertPem", "tlsKey", "tlsKeyPem", "tokenFile", "token"] as const;
-const KEYS: string[] = ["bootstrap", ...Object.values(FILES)];
+const KEYS: string[] = ["bootstrap", ...Object.values(FILES), "rack"];
 const ADDRESS = /^(?:\[[0-9A-Za-z:.%]+\]|[\w.-]+):(\d{1,5})$/;
 const FILE_VARIABLE = "TAFFRAIL_CLIENT_CONFIG";
 const PROFILE_VARIABLE = "TAFFRAIL_PROFILE";
@@ -23,6 +23,7 @@ type Environment = Record<string, string | undefined>;
 export interface Profile {
   addresses: string[];
   files: Credentials;
+  rack?: string;
 }
 
 /** Completes the caller's arguments as the command line does. An address without a name needs no more. */
@@ -32,7 +33,7 @@ export function resolveProfile(
   given: Credentials,
   environment: Environment,
 ): Profile {
-  const [address, found] =
+  const [address, found, rack] =
     bootstrap === undefined || name ? load(bootstrap, name, environment) : [bootstrap, {}];
   const files = { ...given, ...merge(given, found) };
   for (const [file, memory] of IN_MEMORY) {
@@ -47,7 +48,7 @@ export function resolveProfile(
     if (!(port > 0 && port < 65536))
       throw new Error(`expected host:port or [IPv6]:port, but found "${each}"`);
   }
-  return { addresses, files };
+  return { addresses, files, rack };
 }
 
 /** Takes the CAs and the identity from the first that has them. Never mixes two identities. */
@@ -64,7 +65,7 @@ function load(
   bootstrap: string | undefined,
   name: string | undefined,
   all: Environment,
-): [string, Credentials] {
+): [address: string, files: Credentials, rack?: string] {
   const variables = Object.fromEntries(Object.entries(all).filter(([, value]) => value?.trim()));
   const home = variables.HOME ?? homedir();
   const usual = path.join(variables.XDG_CONFIG_HOME ?? path.join(home, ".config"), "taffrail", "config.yaml");
@@ -90,6 +91,7 @@ function load(
       credentials((key) => overrides[`TAFFRAIL_CLIENT_${key.toUpperCase().replace("-", "_")}`]),
       credentials((key) => locate(stored?.[key])),
     ),
+    overrides.TAFFRAIL_CLIENT_RACK?.trim() ?? stored?.rack,
   ];
 }
 

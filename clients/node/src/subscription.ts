@@ -14,6 +14,7 @@ import { Delivery } from "./generated/taffrail/v1/log_service_pb.js";
 import { type Holding, isAfter, MAX_RESPONSE_BYTES } from "./holding.js";
 import { Inbox, type Wanted } from "./inbox.js";
 import { type Log, Outage, seconds } from "./log.js";
+import { Rack } from "./rack.js";
 import { Seeks } from "./seeks.js";
 import type { Counters } from "./stats.js";
 import { Signal } from "./waiting.js";
@@ -265,9 +266,10 @@ export class Subscription {
 
   async #keepStreaming(): Promise<void> {
     const { signal } = this.#cancellation;
+    const rack = new Rack(this.connection, this);
     for (let failures = 0; !signal.aborted;) {
-      const error = await this.connection
-        .use((channel) => this.#consume(channel, () => (failures = 0)), signal)
+      const error = await rack
+        .run((channel) => this.#consume(channel, () => (failures = 0)), signal)
         .then(() => undefined, asFailure);
       this.#stream = undefined;
       if (signal.aborted) break;

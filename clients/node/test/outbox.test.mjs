@@ -20,21 +20,29 @@ const add = (count) =>
   outbox.addAll(outbox.topics.get("t"), Array(count).fill(prepare({ value: "v" })), 0, undefined, 0);
 const startAt = (sequence) => (outbox.topics.get("t").writers.get(0).nextSequence = sequence);
 
+function take() {
+  outbox.take(10_000);
+  return outbox.routes.home.unsent.splice(0);
+}
+
 /** Returns the epoch and the sequence of each batch. */
 function openAndSend() {
-  [{ slot }] = outbox.take(10_000).requests;
+  [{ slot }] = take();
   outbox.onResponse(
+    outbox.routes.home,
     { slot, acks: [], opened: { maxInFlight: 2, partitionCount: 1, maxBatchBytes: 1 << 20 } },
     0,
   );
-  return outbox
-    .take(10_000)
-    .requests.flatMap(({ batches: [batch] }) => [batch.producerEpoch, batch.baseSequence]);
+  return take().flatMap(({ batches: [batch] }) => [batch.producerEpoch, batch.baseSequence]);
 }
 
 function forgetProducer() {
-  outbox.onResponse({ slot, acks: [], closed: statusOf("UNKNOWN_PRODUCER", "FAILED_PRECONDITION") }, 0);
-  assert.ok(outbox.expire(0), "a new stream must bring a new epoch");
+  outbox.onResponse(
+    outbox.routes.home,
+    { slot, acks: [], closed: statusOf("UNKNOWN_PRODUCER", "FAILED_PRECONDITION") },
+    0,
+  );
+  assert.ok(outbox.expire(0).has(outbox.routes.home), "a new stream must bring a new epoch");
   outbox.identify({ producerId: 7n, producerEpoch: 1 });
 }
 
@@ -55,7 +63,7 @@ test("a forgotten producer sends again in a new epoch", () => {
 test("a forgotten producer does not repeat what may be stored", async () => {
   const doubtful = add(2);
   openAndSend();
-  outbox.onStreamEnd(new TaffrailError("reset", "UNAVAILABLE"));
+  outbox.onStreamEnd(outbox.routes.home, new TaffrailError("reset", "UNAVAILABLE"), 0);
   add(1);
   openAndSend();
   forgetProducer();
@@ -81,7 +89,7 @@ test("an old batch does not take a young one with it that may be stored", async 
     outbox.addAll(outbox.topics.get("t"), [prepare({ value: "v" })], 0, undefined, 9_000),
   ];
   openAndSend();
-  outbox.onStreamEnd(new TaffrailError("reset", "UNAVAILABLE"));
+  outbox.onStreamEnd(outbox.routes.home, new TaffrailError("reset", "UNAVAILABLE"), 0);
   outbox.expire(128_000);
   assert.equal(outbox.pending().length, 2);
   outbox.expire(130_000);

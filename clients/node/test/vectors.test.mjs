@@ -90,6 +90,7 @@ for (const vector of vectors("profiles.json").cases) {
     if (!expected) return assert.throws(resolve, (error) => !(error instanceof TypeError));
     assert.deepEqual(resolve(), {
       addresses: expected.bootstrap.split(","),
+      rack: expected.rack,
       files: {
         tlsCa: expected["tls-ca"],
         tlsCert: expected["tls-cert"],
