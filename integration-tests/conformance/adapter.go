@@ -93,7 +93,7 @@ type command struct {
 		RequestTimeoutMs, LingerMs          millis
 		WaitForBroker                       *bool
 		Traced                              bool
-		ClientID, TokenFrom                 string
+		ClientID, Rack, TokenFrom           string
 		TLSCAPem, TLSCertPem, TLSKeyPem     string
 	}
 	Retry *struct {
@@ -240,6 +240,7 @@ func connect(c command) error {
 	add(given.LingerMs > 0, taffrail.WithLinger(given.LingerMs.duration()))
 	add(given.WaitForBroker != nil && !*given.WaitForBroker, taffrail.WithoutWaiting())
 	add(given.ClientID != "", taffrail.WithClientID(given.ClientID))
+	add(given.Rack != "", taffrail.WithRack(given.Rack))
 	add(given.TLSCAPem != "", taffrail.WithCAPEM([]byte(given.TLSCAPem)))
 	add(given.TLSCertPem != "", taffrail.WithCertificatePEM([]byte(given.TLSCertPem), []byte(given.TLSKeyPem)))
 	add(given.TokenFrom != "", taffrail.WithTokenFunc(func(context.Context) (string, error) {

@@ -31,6 +31,7 @@ OPTIONS = {
     "tokenFile": "token_file",
     "lingerMs": "linger",
     "waitForBroker": "wait_for_broker",
+    "rack": "rack",
     "clientId": "client_id",
     "tlsCaPem": "tls_ca_pem",
     "tlsCertPem": "tls_cert_pem",

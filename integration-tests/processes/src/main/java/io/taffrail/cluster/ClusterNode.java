@@ -3,6 +3,7 @@ package io.taffrail.cluster;
 
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,9 +109,14 @@ public final class ClusterNode implements AutoCloseable {
 
     /** Lets clients reach the node at a further address, until the result is closed. */
     public AutoCloseable alsoAt(HostPort address) throws IOException {
-        Relay relay = new Relay(address, process.api(), id, new Links(), socket -> Links.CLIENTS);
+        return alsoAt(address, new Links());
+    }
+
+    /** Does the same with links that the caller controls. */
+    public Closeable alsoAt(HostPort address, Links links) throws IOException {
+        Relay relay = new Relay(address, process.api(), id, links, socket -> Links.CLIENTS);
         relay.open();
-        return relay;
+        return relay::close;
     }
 
     /** Stops the process with SIGSTOP until {@link #resume}. */

@@ -19,6 +19,7 @@ public final class Links {
     private final Set<Way> cut = new HashSet<>();
     private final Map<Way, Duration> delays = new HashMap<>();
     private final Map<Way, Long> held = new HashMap<>();
+    private long passedBytes;
 
     /** Link from one node to another. */
     private record Way(int from, int to) {}
@@ -60,6 +61,15 @@ public final class Links {
     void pass(int from, int to) throws InterruptedException {
         Duration delay = awaitOpen(new Way(from, to));
         TimeUnit.NANOSECONDS.sleep(delay.toNanos());
+    }
+
+    synchronized void count(int bytes) {
+        passedBytes += bytes;
+    }
+
+    /** Returns the bytes that have passed on all links so far. */
+    public synchronized long passedBytes() {
+        return passedBytes;
     }
 
     private synchronized Duration awaitOpen(Way way) throws InterruptedException {

@@ -60,6 +60,7 @@ final class RelayedConnection {
             byte[] piece = new byte[PIECE_BYTES];
             for (int length = in.read(piece); length >= 0; length = in.read(piece)) {
                 links.pass(from, to);
+                links.count(length);
                 sink.getOutputStream().write(piece, 0, length);
             }
             links.pass(from, to);

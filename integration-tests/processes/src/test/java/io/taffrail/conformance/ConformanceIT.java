@@ -44,6 +44,7 @@ class ConformanceIT {
                     DamageCases.class,
                     ConnectionCases.class,
                     ProducerCases.class,
+                    RouteCases.class,
                     OutageCases.class,
                     ConsumerCases.class,
                     HandlerCases.class,

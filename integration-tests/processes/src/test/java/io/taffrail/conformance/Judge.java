@@ -21,6 +21,7 @@ import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.DescribeWritersRequest;
+import io.taffrail.api.v1.ElectLeadersRequest;
 import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.GroupState;
@@ -114,6 +115,24 @@ final class Judge {
                         .setReplicationFactor(1)
                         .build();
         patiently(() -> admin().createTopic(request));
+    }
+
+    /** Creates a topic with these replicas for each partition, the leader first. */
+    void createOn(String topic, List<List<Integer>> replicas) throws Exception {
+        CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder().setTopic(topic);
+        replicas.forEach(each -> request.addAssignmentsBuilder().addAllBrokerIds(each));
+        patiently(() -> admin().createTopic(request.build()));
+    }
+
+    void elect(String topic, int partition, int leader) throws Exception {
+        ElectLeadersRequest.Builder request = ElectLeadersRequest.newBuilder().setLeaderId(leader);
+        request.addPartitionsBuilder().setTopic(topic).setPartition(partition);
+        Deadline.await(
+                "node " + leader + " leads",
+                () -> {
+                    patiently(() -> admin().electLeaders(request.build()));
+                    return describe(topic).getPartitions(partition).getLeaderId() == leader;
+                });
     }
 
     void delete(String topic) throws Exception {

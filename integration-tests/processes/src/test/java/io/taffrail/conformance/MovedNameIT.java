@@ -35,6 +35,7 @@ class MovedNameIT {
                 Command.of("sh", "-c", String.join(" ", ISOLATED) + " true").run().exitCode() == 0,
                 "this needs a mount namespace of Linux");
         try (Stage stage = new Stage(folder)) {
+            stage.cutOffClients(); // otherwise a producer would use the leader's own address
             for (Toolchain toolchain : Toolchain.values()) {
                 for (Library library :
                         toolchain.install(

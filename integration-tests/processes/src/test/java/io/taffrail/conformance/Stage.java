@@ -27,7 +27,9 @@ final class Stage implements AutoCloseable {
     Stage(Path folder) throws IOException {
         this.folder = folder;
         ClusterOptions options =
-                ClusterOptions.combined(3).withRelays().with("compaction.interval.ms=300");
+                ClusterOptions.combined(3)
+                        .withRelays()
+                        .with("compaction.interval.ms=300", "rack=rack-{id}");
         this.cluster = ClusterProcesses.start(folder.resolve("cluster"), options);
     }
 
