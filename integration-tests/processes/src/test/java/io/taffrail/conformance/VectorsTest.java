@@ -115,6 +115,9 @@ class VectorsTest {
         files.tlsCert().ifPresent(file -> keys.put("tls-cert", file.toString()));
         files.tlsKey().ifPresent(file -> keys.put("tls-key", file.toString()));
         files.tokenFile().ifPresent(file -> keys.put("token-file", file.toString()));
+        if (!profile.rack().isEmpty()) {
+            keys.put("rack", profile.rack());
+        }
         return keys;
     }
 }
