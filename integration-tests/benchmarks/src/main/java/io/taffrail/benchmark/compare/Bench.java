@@ -101,11 +101,8 @@ final class Bench implements AutoCloseable {
     }
 
     private Process startServer(ProcessBuilder command) throws IOException {
-        if (cluster.shared) { // Counts connects through RMI
-            command.environment()
-                    .put(
-                            "JDK_JAVA_OPTIONS",
-                            "-XX:+AlwaysPreTouch -Djava.rmi.server.hostname=127.0.0.1");
+        if (cluster.shared) {
+            command.environment().put("JDK_JAVA_OPTIONS", String.join(" ", Jvm.WARM_OPTIONS));
         }
         Process server = command.start();
         servers.add(server);

@@ -54,14 +54,14 @@ public final class Compare implements Callable<Integer> {
     private Optional<Integer> pairs = Optional.empty();
 
     @Option(names = "--round-ms", description = "Send for so long in a round.")
-    private int roundMs = 1_500;
+    private int roundMs = 1_000;
 
     @Option(
             names = "--warm-up",
             paramLabel = "SECONDS",
             description =
-                    "Warm up for at most so long for each process. Later rows on the same nodes get a third.")
-    private int warmUpSeconds = 15;
+                    "Warm up for at most so long for each process. Later rows on the same nodes get half.")
+    private int warmUpSeconds = 18;
 
     @Option(names = "--directory", description = "Keep the nodes' data below this folder.")
     private Path directory = Path.of(System.getProperty("java.io.tmpdir"));
@@ -133,7 +133,7 @@ public final class Compare implements Callable<Integer> {
         }
         Files.createDirectories(output);
         System.out.print(setup());
-        Memory.touchFree();
+
         for (List<Workload> workloads : byCluster()) {
             run(workloads);
         }
@@ -196,7 +196,7 @@ public final class Compare implements Callable<Integer> {
         for (int i = 0; i < workloads.size(); i++) {
             Workload workload = workloads.get(i);
             long warmUpMs =
-                    1_000L * warmUpSeconds * (workload.cluster().nodes + 1) / (i == 0 ? 1 : 3);
+                    1_000L * warmUpSeconds * (workload.cluster().nodes + 1) / (i == 0 ? 1 : 2);
             Function<Step, SideProcess.Request> request =
                     step -> new SideProcess.Request(step, workload.name(), roundMs, warmUpMs);
             progress(workload.name());
@@ -284,6 +284,7 @@ public final class Compare implements Callable<Integer> {
                                 Runtime.version(),
                                 roundMs));
         products().stream().distinct().map(Product::settings).forEach(lines::add);
+        lines.add("All processes that stay warm: " + String.join(" ", Jvm.WARM_OPTIONS));
         if (peerClient != null) {
             lines.add("Client of the peer: " + peerClient);
         }

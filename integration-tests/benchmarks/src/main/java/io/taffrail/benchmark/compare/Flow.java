@@ -25,7 +25,7 @@ final class Flow implements Trial {
     /** Shortest sleep of a producer with a fixed rate. */
     private static final long TICK_NANOS = 200_000;
 
-    private static final int MOST_LENGTHS = 4;
+    private static final int MOST_LENGTHS = 6;
 
     private final Load load;
     private final int recordsPerSecond;

@@ -13,6 +13,17 @@ import org.slf4j.LoggerFactory;
 
 /** Further Java processes of the comparison. */
 final class Jvm {
+    /**
+     * Options of a process that stays warm. Its compiler threads stay, and {@link Counts} reaches
+     * it.
+     */
+    static final List<String> WARM_OPTIONS =
+            List.of(
+                    "-XX:+AlwaysPreTouch",
+                    "-XX:+UseTransparentHugePages",
+                    "-XX:-UseDynamicNumberOfCompilerThreads",
+                    "-Djava.rmi.server.hostname=127.0.0.1");
+
     private Jvm() {}
 
     static String java() {

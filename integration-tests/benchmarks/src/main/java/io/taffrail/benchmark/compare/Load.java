@@ -28,8 +28,8 @@ record Load(int recordBytes, int partitions, boolean fsync, Optional<Tuning> tun
     static final Load SMALL_RECORDS = plain(100, 256 << 10, 5, false);
     static final Load COMPRESSED = plain(1000, 256 << 10, 5, true);
     static final Load PROMPT = plain(1000, 16 << 10, 0, false).withFsync();
-    static final Load TUNED_100 = tuned(100, new Tuning(128 << 10, 50, 64 << 20, false));
-    static final Load TUNED_1000 = tuned(1_000, new Tuning(32 << 10, 200, 128 << 20, false));
+    static final Load TUNED_100 = tuned(100, new Tuning(256 << 10, 100, 64 << 20, false));
+    static final Load TUNED_1000 = tuned(1_000, new Tuning(64 << 10, 400, 128 << 20, false));
 
     private static final int VALUES_BYTES = 512 << 10;
 

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 /** Handle of a {@link SideProcess}. One thread calls it. */
 final class Side {
     private static final List<String> JVM_OPTIONS =
-            List.of("-Xms1g", "-Xmx1g", "-XX:+AlwaysPreTouch");
+            Stream.concat(Stream.of("-Xms1g", "-Xmx1g"), Jvm.WARM_OPTIONS.stream()).toList();
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final Process process;

@@ -22,18 +22,19 @@ record Threads(List<Path> folders) {
         return new Threads(folders);
     }
 
+    /** Returns the threads of the optimizing JIT compiler. */
     Threads compilers() {
         return new Threads(
                 folders.stream()
                         .filter(
                                 thread ->
                                         lines(thread, "comm")
-                                                .anyMatch(name -> name.contains("CompilerThre")))
+                                                .anyMatch(name -> name.startsWith("C2 Compiler")))
                         .toList());
     }
 
-    Map<Path, Long> cpuNanos() {
-        return count("schedstat", "");
+    double cpuSeconds() {
+        return increase(Map.of(), count("schedstat", "")) / 1e9;
     }
 
     Map<Path, Long> wakeUps() {
@@ -51,16 +52,17 @@ record Threads(List<Path> folders) {
                 .sum();
     }
 
-    /** Sets the nice value. Has no effect if this user may not. */
-    void renice(int value) throws IOException, InterruptedException {
+    /** Sets the nice value. Returns false if this user may not. */
+    boolean renice(int value) throws IOException, InterruptedException {
         List<String> command =
                 new ArrayList<>(List.of("renice", "--priority", "" + value, "--pid"));
         folders.forEach(thread -> command.add(thread.getFileName().toString()));
-        new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .start()
-                .waitFor();
+        return new ProcessBuilder(command)
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+                        .start()
+                        .waitFor()
+                == 0;
     }
 
     private Map<Path, Long> count(String file, String prefix) {

@@ -2,9 +2,7 @@
 package io.taffrail.benchmark.compare;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +17,15 @@ final class WarmRounds {
     private static final double WARM_JIT_PERCENT = 7;
 
     /** Priority of the compilers during the warm-up. Otherwise the load leaves them little time. */
-    private static final int COMPILER_NICE = -8;
+    private static final int WARMING_NICE = -8;
+
+    /**
+     * Priority after that. They compile rarely used methods for minutes, and get only idle time.
+     */
+    private static final int MEASURING_NICE = 19;
+
+    /** Factor by which a round may need more page cache than the one before. */
+    private static final double TOUCH_MARGIN = 1.5;
 
     /** Share of the machine's memory after which a side gets new topics. */
     private static final double PAGE_CACHE_SHARE = 0.25;
@@ -40,41 +46,57 @@ final class WarmRounds {
     private final Bench bench;
     private final Workload workload;
     private final Duration length;
+    private final PageCache pageCache;
+    private Threads brokerCompilers;
+    private Threads clientCompilers;
     private Trial trial;
+    private double lastRoundMb;
     private double storedMb;
 
     WarmRounds(Bench bench, Workload workload, Duration length) {
         this.bench = bench;
         this.workload = workload;
         this.length = length;
+        this.pageCache = new PageCache(bench.folder().resolve("touched"));
     }
 
     void open() throws Exception {
         trial = workload.setup().open(bench);
         storedMb = 0;
+        brokerCompilers = Threads.of(bench.servers()).compilers();
+        clientCompilers = Threads.of(List.of(ProcessHandle.current())).compilers();
     }
 
     /** Runs rounds until the compilers were nearly idle in two in a row, or the time is over. */
     void warmUp(Duration limit) throws Exception {
         long endNanos = System.nanoTime() + limit.toNanos();
-        compilers().renice(COMPILER_NICE);
+        boolean mayRenice = reniceCompilers(WARMING_NICE);
         int warmRounds = 0;
         while (warmRounds < 2 && System.nanoTime() - endNanos < 0) {
             renewIfFull();
             warmRounds = run().get(Figure.JIT_PERCENT) < WARM_JIT_PERCENT ? warmRounds + 1 : 0;
+            TimeUnit.MILLISECONDS.sleep(
+                    QUIET_STEP_MS); // the first rests make compiled code invalid
         }
-        compilers().renice(0);
+        if (mayRenice) {
+            reniceCompilers(MEASURING_NICE);
+        }
         settle(1);
     }
 
-    /** Runs a round. Its costs include the work that it leaves behind. */
+    /** Runs a round. Its costs include the work that it leaves behind, but not the compilers. */
     Map<Figure, Double> measure() throws Exception {
         renewIfFull();
+        pageCache.touch(lastRoundMb * TOUCH_MARGIN);
         DiskWrites writesBefore = DiskWrites.to(bench.folder());
-        Usage before = bench.usage();
-        Map<Figure, Double> figures = run();
+        Usage before = withoutJit();
+        Map<Figure, Double> figures;
+        try (Background threads = new Background()) {
+            threads.run(() -> pageCache.release(length));
+            figures = run();
+        }
         settle(1);
-        Usage used = bench.usage().minus(before);
+        Usage used = withoutJit().minus(before);
         DiskWrites writes = DiskWrites.to(bench.folder()).minus(writesBefore);
         if (figures.containsKey(Figure.MEGABYTES)) {
             double megabytes = figures.get(Figure.MEGABYTES);
@@ -123,7 +145,7 @@ final class WarmRounds {
     }
 
     private void renewIfFull() throws Exception {
-        if (storedMb > PAGE_CACHE_SHARE * Memory.totalMb()) {
+        if (storedMb > PAGE_CACHE_SHARE * PageCache.machineMb()) {
             close();
             open();
             run(); // new clients allocate their buffers
@@ -132,21 +154,26 @@ final class WarmRounds {
     }
 
     private Map<Figure, Double> run() throws Exception {
-        Threads compilers = compilers();
-        Map<Path, Long> jitBefore = compilers.cpuNanos();
+        Usage workBefore = withoutJit();
+
         Usage before = bench.usage();
         Map<Figure, Double> figures = new EnumMap<>(trial.round(length));
         Usage used = bench.usage().minus(before);
-        double jitSeconds = Threads.increase(jitBefore, compilers.cpuNanos()) / 1e9;
-        figures.put(Figure.JIT_PERCENT, 100 * jitSeconds / (used.brokers() + used.client()));
-        storedMb += figures.getOrDefault(Figure.MEGABYTES, 0.0) * bench.nodeCount();
+        Usage work = withoutJit().minus(workBefore);
+        figures.put(Figure.JIT_PERCENT, Math.max(0, 100 - 100 * work.cpu() / used.cpu()));
+        lastRoundMb = figures.getOrDefault(Figure.MEGABYTES, 0.0) * bench.nodeCount();
+        storedMb += lastRoundMb;
+
         return figures;
     }
 
-    private Threads compilers() throws IOException {
-        List<ProcessHandle> jvms = new ArrayList<>(bench.servers());
-        jvms.add(ProcessHandle.current());
-        return Threads.of(jvms).compilers();
+    private Usage withoutJit() {
+        return bench.usage()
+                .minus(new Usage(0, brokerCompilers.cpuSeconds(), clientCompilers.cpuSeconds()));
+    }
+
+    private boolean reniceCompilers(int nice) throws IOException, InterruptedException {
+        return brokerCompilers.renice(nice) && clientCompilers.renice(nice);
     }
 
     /** Writes dirty pages back, and waits until processes and disk are quiet for some steps. */
@@ -159,7 +186,7 @@ final class WarmRounds {
             TimeUnit.MILLISECONDS.sleep(QUIET_STEP_MS);
             Usage used = bench.usage().minus(before);
             long diskMs = DiskWrites.to(bench.folder()).minus(diskBefore).busyMs();
-            double cpuMs = 1_000 * (used.brokers() + used.client());
+            double cpuMs = 1_000 * used.cpu();
             quiet = cpuMs < QUIET_WORK_MS && diskMs < QUIET_WORK_MS ? quiet + 1 : 0;
         }
     }

@@ -60,15 +60,16 @@ final class Workloads {
                 name + "steady",
                 title + "default clients, 100 partitions at 5 MB/s",
                 cluster,
-                Workloads::steady);
+                bench -> steady(bench, STEADY_RATE, 5));
     }
 
     /**
-     * Has longer rounds, because the write-back after each adds disk writes for every partition.
+     * Returns a trial whose rounds have several lengths. A queue needs time to grow, and the
+     * write-back after a round adds disk writes for every partition.
      */
-    private static Trial steady(Bench bench) throws Exception {
-        Flow flow = Flow.open(bench, Load.defaults(100), STEADY_RATE);
-        return Trial.of(length -> flow.round(length.multipliedBy(3)), flow::close);
+    private static Trial steady(Bench bench, int recordsPerSecond, int lengths) throws Exception {
+        Flow flow = Flow.open(bench, Load.defaults(100), recordsPerSecond);
+        return Trial.of(length -> flow.round(length.multipliedBy(lengths)), flow::close);
     }
 
     private void onePartition(String name, String title, Cluster cluster) {
@@ -126,7 +127,7 @@ final class Workloads {
                     SWEEP + rate,
                     "default clients, 100 partitions, " + rate + " MB/s offered",
                     one,
-                    bench -> Flow.open(bench, Load.defaults(100), rate * 1_000));
+                    bench -> steady(bench, rate * 1_000, 3));
         }
     }
 
@@ -170,7 +171,7 @@ final class Workloads {
     private static Map<Figure, Double> sustained(Bench bench) throws Exception {
         try (Flow flow = Flow.open(bench, Load.TUNED_100, Flow.TOP_RATE)) {
             double megabytes = 0;
-            while (megabytes < Memory.totalMb()) {
+            while (megabytes < PageCache.machineMb()) {
                 megabytes += flow.round(Duration.ofSeconds(5)).get(Figure.MEGABYTES);
             }
             return flow.round(Duration.ofMinutes(1));

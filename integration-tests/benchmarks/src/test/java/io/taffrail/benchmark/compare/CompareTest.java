@@ -84,7 +84,7 @@ class CompareTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"9, 100, true", "10, 75, false", "10, 74, true", "39, 0, true", "40, 0, false"})
+    @CsvSource({"9, 100, true", "10, 75, false", "10, 74, true", "59, 0, true", "60, 0, false"})
     void roundGetsLongerWhileTheReaderIsBehind(long elapsed, long read, boolean goesOn) {
         assertThat(Flow.goesOn(elapsed, 10, 100, read)).isEqualTo(goesOn);
     }
