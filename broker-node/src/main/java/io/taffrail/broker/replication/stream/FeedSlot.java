@@ -44,6 +44,7 @@ final class FeedSlot implements SlotPump.Slot {
     private static final Duration TAIL_AGE = Duration.ofSeconds(5);
 
     private final FeedParts feed;
+    private final Consumer<FeedSlot> onBusy;
     private final Consumer<FeedSlot> onEnd;
     private final SubscriptionOpen open;
     private final TopicId topicId;
@@ -57,6 +58,7 @@ final class FeedSlot implements SlotPump.Slot {
     private int leaderEpoch;
     private Subscription listening = () -> {};
     private ReplicaMarks sentMarks; // null: none
+    private SubscriptionAck lastAck = SubscriptionAck.getDefaultInstance();
     private long nextOffset;
     private boolean atTail;
     private long atTailNanos;
@@ -66,6 +68,7 @@ final class FeedSlot implements SlotPump.Slot {
     /**
      * Creates a slot for a subscription that the follower asks for.
      *
+     * @param onBusy called when the slot needs a {@link #tick}
      * @param onEnd called once if the slot ends the subscription
      * @throws IllegalArgumentException if an id does not have 16 bytes
      */
@@ -73,7 +76,9 @@ final class FeedSlot implements SlotPump.Slot {
             ReplicaStreamOpen follower,
             SubscriptionOpen open,
             FeedParts feed,
+            Consumer<FeedSlot> onBusy,
             Consumer<FeedSlot> onEnd) {
+        this.onBusy = onBusy;
         this.feed = feed;
         this.onEnd = onEnd;
         this.open = open;
@@ -149,6 +154,7 @@ final class FeedSlot implements SlotPump.Slot {
             leaderEpoch = leader.leaderEpoch();
             nextOffset = open.getLogEndOffset();
             listening = leader.subscribeReplication(this::wake);
+            onBusy.accept(this);
             feed.pump().enqueue(this);
         } else {
             release();
@@ -160,6 +166,8 @@ final class FeedSlot implements SlotPump.Slot {
 
     void acknowledged(SubscriptionAck ack) {
         if (source != null) {
+            lastAck = ack;
+            onBusy.accept(this); // the follower learns from the next marks that it has caught up
             source.acknowledged(
                     ack.getAcknowledgedOffset(), ack.getLogStartOffset(), ack.getCompactedOffset());
             source.served(ack.getServedBytes());
@@ -183,6 +191,7 @@ final class FeedSlot implements SlotPump.Slot {
                             () -> {
                                 woken.set(false);
                                 if (!ended) {
+                                    onBusy.accept(this);
                                     feed.pump().enqueue(this);
                                 }
                             });
@@ -193,10 +202,18 @@ final class FeedSlot implements SlotPump.Slot {
      * Sends the marks even if they have not changed, and looks for entries in case of a lost wake.
      */
     void tick() {
-        if (source != null) {
+        if (source != null && !ended) {
             feed.pump().enqueue(this);
             feed.marks().enqueue(this);
         }
+    }
+
+    /** Returns whether the follower has acknowledged both ends of the log, or is not subscribed. */
+    boolean isIdle() {
+        return ended
+                || source == null
+                || (lastAck.getAcknowledgedOffset() >= source.logEndOffset()
+                        && lastAck.getLogStartOffset() >= source.marks().logStartOffset());
     }
 
     /** Returns the present marks, which the caller sends. */

@@ -96,6 +96,7 @@ final class FetcherSlot {
     private long workingSinceNanos;
     private final Queue<Message> inbox = new ArrayDeque<>();
     private boolean moving; // to the other stream, after the step in progress
+    private boolean idle; // gets no ticks
     private boolean released;
 
     FetcherSlot(ReplicaFetcher fetcher, int number, ReplicationTarget target) {
@@ -153,6 +154,7 @@ final class FetcherSlot {
     }
 
     private void changed() {
+        resume();
         if (released) {
             return;
         }
@@ -160,6 +162,20 @@ final class FetcherSlot {
             fetcher.remove(this);
         } else {
             acknowledge();
+        }
+    }
+
+    /** Returns whether nothing depends on time before the next event, which resumes the ticks. */
+    boolean rest() {
+        idle = state == State.FOLLOWING && !working && Traffic.of(target) == fetcher.traffic();
+        return idle;
+    }
+
+    private void resume() {
+        if (idle && !released) {
+            idle = false;
+            belongsHereNanos = fetcher.nanoTime();
+            fetcher.resume(this);
         }
     }
 
@@ -233,6 +249,7 @@ final class FetcherSlot {
 
     /** Called when the call has ended, and all its subscriptions with it. */
     void disconnected() {
+        resume();
         inbox.clear();
         if (state != State.PREPARING) {
             endSubscription();
@@ -267,6 +284,7 @@ final class FetcherSlot {
 
     /** Handles messages in their order, until one has to wait for the step in progress. */
     private void takeInbox() {
+        resume();
         while (!inbox.isEmpty()) {
             Message next = inbox.element();
             if (!isCurrent(next)) {

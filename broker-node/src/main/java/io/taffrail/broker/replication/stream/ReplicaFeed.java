@@ -23,7 +23,9 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,11 +41,18 @@ final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
 
     private static final Duration MARKS_INTERVAL = Duration.ofMillis(200);
 
+    /**
+     * Slots that repeat their marks at each tick, in turn, even if they are idle. This is how the
+     * offsets of compaction reach both sides.
+     */
+    static final int SLOTS_IN_TURN = 8;
+
     private final FeedServices services;
     private final ServerStream<ReplicateRequest, StreamResponse> stream;
     private final SlotPump pump;
     private final FeedParts parts;
-    private final Map<Integer, FeedSlot> slots = new LinkedHashMap<>();
+    private final Map<Integer, FeedSlot> slots = new LinkedHashMap<>(); // the next in turn first
+    private final Set<FeedSlot> busy = new LinkedHashSet<>();
     private ReplicaStreamOpen follower; // null before the first message
     private Subscription metadata = () -> {};
 
@@ -96,7 +105,13 @@ final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
 
     @Override
     public void onTick() {
-        slots.values().forEach(FeedSlot::tick);
+        for (FeedSlot slot : slots.values().stream().limit(SLOTS_IN_TURN).toList()) {
+            slots.remove(slot.number());
+            slots.put(slot.number(), slot);
+            busy.add(slot);
+        }
+        busy.forEach(FeedSlot::tick);
+        busy.removeIf(FeedSlot::isIdle);
         parts.marks().enqueueMessage();
     }
 
@@ -110,6 +125,7 @@ final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
         metadata.close();
         slots.values().forEach(FeedSlot::release);
         slots.clear();
+        busy.clear();
         pump.release();
     }
 
@@ -191,7 +207,7 @@ final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
         }
         FeedSlot slot;
         try {
-            slot = new FeedSlot(follower, open, parts, this::remove);
+            slot = new FeedSlot(follower, open, parts, busy::add, this::remove);
         } catch (IllegalArgumentException e) {
             refuse("opens", e.getMessage());
             return;

@@ -7,9 +7,11 @@ import io.taffrail.broker.stream.StreamThread;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -35,6 +37,7 @@ final class ReplicaFetcher {
     private final StreamThread thread;
     private final BackOff backOff;
     private final Map<Integer, FetcherSlot> slots = new LinkedHashMap<>();
+    private final Set<FetcherSlot> busy = new LinkedHashSet<>(); // only these get ticks
     private int nextSlot;
     private Optional<FetcherCall> call = Optional.empty();
     private boolean pausing; // before the next attempt to connect
@@ -121,6 +124,7 @@ final class ReplicaFetcher {
         }
         FetcherSlot slot = new FetcherSlot(this, nextSlot++, target);
         slots.put(slot.number(), slot);
+        busy.add(slot);
         slot.listen();
         if (call.isPresent()) {
             slot.begin();
@@ -133,11 +137,17 @@ final class ReplicaFetcher {
     void remove(FetcherSlot slot) {
         slot.release();
         slots.remove(slot.number());
+        busy.remove(slot);
         if (slots.isEmpty()) {
             following = false;
             hangUp();
             ticking.cancel(false);
         }
+    }
+
+    /** Called when an idle slot needs ticks again. */
+    void resume(FetcherSlot slot) {
+        busy.add(slot);
     }
 
     /** Passes the replica of a slot to the stream of its present class of traffic. */
@@ -232,12 +242,13 @@ final class ReplicaFetcher {
         }
         call.ifPresent(FetcherCall::tick);
         long now = nanoTime();
-        List<FetcherSlot> all = new ArrayList<>(slots.values());
-        for (FetcherSlot slot : all) {
+        for (FetcherSlot slot : List.copyOf(busy)) {
             if (slot.target().isOver()) {
                 remove(slot);
             } else if (slot.belongsElsewhere(now)) {
                 slot.moveSoon();
+            } else if (slot.rest()) {
+                busy.remove(slot);
             } else {
                 slot.tick(now);
             }

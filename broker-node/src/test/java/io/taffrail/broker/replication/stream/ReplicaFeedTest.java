@@ -20,6 +20,7 @@ import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.TestImages;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -271,6 +272,32 @@ class ReplicaFeedTest {
                                             .count()
                                     >= 3);
         }
+    }
+
+    @Test
+    void repeatsTheMarksOfIdleSlotsInTurnAndThoseOfALaggingOneAlways() {
+        int slots = 2 * ReplicaFeed.SLOTS_IN_TURN;
+        RawFollower follower = follower(PLENTY);
+        for (int slot = 0; slot < slots; slot++) {
+            LogSource source = fixture.lead(partition(slot));
+            if (slot == 0) {
+                source.append(100, 1); // never acknowledged
+            }
+            follower.open(slot, 5, partition(slot), 0);
+        }
+        await(
+                "all slots have repeated their marks",
+                () -> IntStream.range(0, slots).allMatch(slot -> marksOf(slot, follower) >= 3));
+        await(
+                "the lagging slot has more turns",
+                () -> marksOf(0, follower) >= marksOf(1, follower) + 3);
+    }
+
+    private static long marksOf(int slot, RawFollower follower) {
+        return follower.responses().stream()
+                .flatMap(each -> each.getMarksList().stream())
+                .filter(marks -> marks.getSlot() == slot)
+                .count();
     }
 
     @Test
