@@ -78,8 +78,12 @@ final class AbortFiles {
 
     private Set<Path> list() throws IOException {
         Set<Path> paths = new LinkedHashSet<>(context.files().list(context.directory()));
-        paths.removeIf(path -> !path.toString().endsWith(AbortFile.SUFFIX));
+        paths.removeIf(path -> !isOne(path));
         return paths;
+    }
+
+    static boolean isOne(Path path) {
+        return path.toString().endsWith(AbortFile.SUFFIX);
     }
 
     private Path pathOf(Segment segment) {

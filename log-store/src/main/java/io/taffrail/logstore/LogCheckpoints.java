@@ -20,7 +20,7 @@ public final class LogCheckpoints {
     private final LogClaims claims;
     private final Optional<LogTail> tail;
 
-    private volatile boolean atRest = true;
+    private volatile boolean atRest;
     private volatile boolean comingToRest;
     private long lastEndOffset = -1; // log end at the last call of storeOrRest
 
@@ -37,6 +37,7 @@ public final class LogCheckpoints {
         this.segments = segments;
         this.claims = claims;
         this.tail = tail;
+        this.atRest = claims.storedRecoveryPoint() == segments.endOffset();
     }
 
     /** Returns whether the log holds no file for appends, and its checkpoint is up to date. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
@@ -25,6 +26,7 @@ final class LogClaims {
 
     private final SegmentContext context;
     private final FsyncedEnd fsyncedEnd;
+    private final LeaderEpochs epochs;
 
     private volatile long recoveryPoint;
     private volatile long logStartOffset;
@@ -38,9 +40,11 @@ final class LogClaims {
             SegmentContext context,
             Checkpoint checkpoint,
             FsyncedEnd fsyncedEnd,
+            LeaderEpochs epochs,
             long logEndOffset) {
         this.context = context;
         this.fsyncedEnd = fsyncedEnd;
+        this.epochs = epochs;
         this.recoveryPoint = checkpoint.recoveryPoint();
         this.stored = checkpoint;
         this.logStartOffset = checkpoint.logStartOffset();
@@ -90,8 +94,12 @@ final class LogClaims {
         return now.equals(checkpoint(logStartOffset, now.journalKey()));
     }
 
-    /** Sets the journal key durably. The log stays without one if there is no room for it. */
-    synchronized void takeJournalKey(long key) throws IOException {
+    /**
+     * Sets the journal key durably, and the recovery point in the same write. The log stays without
+     * one if there is no room for it.
+     */
+    synchronized void takeJournalKey(long key, long forcedEndOffset) throws IOException {
+        recoveryPoint = forcedEndOffset;
         ifThereIsRoom(() -> write(logStartOffset, key));
     }
 
@@ -210,6 +218,9 @@ final class LogClaims {
      */
     private synchronized void write(long newLogStart, long newJournalKey) throws IOException {
         Checkpoint next = checkpoint(newLogStart, newJournalKey);
+        if (next.recoveryPoint() > stored.recoveryPoint()) {
+            epochs.persistChanges();
+        }
         next.write(context.files(), context.directory());
         stored = next;
     }
@@ -235,7 +246,9 @@ final class LogClaims {
      */
     void closeAt(long endOffset) throws IOException {
         recoveryPoint = endOffset;
-        write(logStartOffset, Checkpoint.NO_JOURNAL_KEY);
+        if (stored.dependsOnJournal() || !isStored()) {
+            write(logStartOffset, Checkpoint.NO_JOURNAL_KEY);
+        }
         close();
     }
 

@@ -22,6 +22,9 @@ import java.util.Optional;
  * thread may call {@link #current}. Everything else needs the log's lock.
  */
 final class LogSegments {
+    /** Size up to which reading a segment costs less than writing three files that describe it. */
+    private static final int SMALL_BYTES = 64 << 10;
+
     private final SegmentContext context;
     private volatile List<Segment> current;
     private List<Segment> unforced = new ArrayList<>(); // closed, but held open until forced
@@ -354,9 +357,19 @@ final class LogSegments {
     /**
      * Forces everything and closes the active segment. Writes its indexes and a producer snapshot,
      * so that the next opening is quick.
+     *
+     * @param forcedEndOffset offset below which the entries are forced already
+     * @param oneOfMany whether a small segment does without these files
      */
-    void close(ProducerStates producers) throws IOException {
-        forceAll();
+    void close(ProducerStates producers, long forcedEndOffset, boolean oneOfMany)
+            throws IOException {
+        if (forcedEndOffset < endOffset() || directoryUnforced || active().hasDiscardedWrite()) {
+            forceAll();
+        }
+        if (oneOfMany && active().summary().logBytes() <= SMALL_BYTES) {
+            active().abandon();
+            return;
+        }
         ProducerSnapshot snapshot = snapshot(endOffset());
         // An existing snapshot has the same contents. Do not overwrite it, because it may be the
         // only copy.
@@ -365,6 +378,7 @@ final class LogSegments {
         }
         snapshot.force();
         active().close();
+        context.files().syncDirectory(context.directory());
     }
 
     /**

@@ -189,7 +189,7 @@ final class LogWriter {
                 + " retention of topics, or move replicas to other brokers";
     }
 
-    private void beginEpoch(int leaderEpoch, long startOffset) throws IOException {
+    private void beginEpoch(int leaderEpoch, long startOffset) {
         if (leaderEpoch > epochs.latest().orElse(-1)) {
             epochs.begin(leaderEpoch, startOffset);
         }

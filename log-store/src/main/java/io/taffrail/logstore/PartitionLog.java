@@ -10,6 +10,7 @@ import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.DamagedRange;
+import io.taffrail.logstore.recovery.JournalState;
 import io.taffrail.logstore.recovery.LogRecovery;
 import io.taffrail.logstore.recovery.ProducerRecovery;
 import io.taffrail.logstore.recovery.RecoveredLog;
@@ -133,30 +134,25 @@ public final class PartitionLog implements AutoCloseable {
                         config.indexIntervalBytes(),
                         environment.producers().max(),
                         environment.producers()::keepsAbortsOnDisk);
-        if (environment.journal().isPresent()) {
-            environment.journal().get().beforeOpening(directory);
-        }
-        Optional<String> notReplayed =
-                environment
-                        .journal()
-                        .map(Journal::notReplayed)
-                        .orElse(
-                                Optional.of(
-                                        "only its node can replay it. Start that node, and stop it with SIGTERM"));
-        RecoveredLog recovered =
-                LogRecovery.run(
-                        context,
-                        config.flush(),
-                        cleanEndOffset,
-                        notReplayed,
-                        environment.journal().isPresent());
-        new AbortFiles(context)
-                .truncateTo(recovered.segments(), recovered.producers().transactions());
+        JournalState journal =
+                environment.journal().isPresent()
+                        ? environment.journal().get().beforeOpening(directory)
+                        : JournalState.NONE;
         List<Path> names = files.list(directory);
+        RecoveredLog recovered =
+                LogRecovery.run(context, names, config.flush(), cleanEndOffset, journal);
+        if (names.stream().anyMatch(AbortFiles::isOne)) {
+            new AbortFiles(context)
+                    .truncateTo(recovered.segments(), recovered.producers().transactions());
+        }
         recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
         PartitionLog log =
                 new PartitionLog(environment, fence, files, context, config, recovered, names);
         log.aborts.update();
+        if (recovered.checkpoint().dependsOnJournal()) {
+            Segment active = log.segments.active();
+            log.copies.orElseThrow().forced(active, active.summary().logBytes());
+        }
         return log;
     }
 
@@ -180,6 +176,7 @@ public final class PartitionLog implements AutoCloseable {
                         context,
                         recovered.checkpoint(),
                         recovered.fsyncedEnd(),
+                        recovered.epochs(),
                         recovered.report().logEndOffset());
         this.segments = new LogSegments(context, recovered.segments());
         this.epochs = recovered.epochs();
@@ -643,7 +640,7 @@ public final class PartitionLog implements AutoCloseable {
             claims.raiseRecoveryPoint(round.endOffset());
         }
         if (copies.isPresent()) {
-            joinJournal();
+            joinJournal(round.endOffset());
             copies.get().forced(round.active(), round.activeBytes());
         }
         reportChange();
@@ -651,7 +648,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /** Takes a journal key in a round, because that waits for the disk and for no truncation. */
-    private void joinJournal() throws IOException {
+    private void joinJournal(long forcedEndOffset) throws IOException {
         Journal journal = environment.journal().orElseThrow();
         if (claims.journalKey().isEmpty()
                 && config.flush() == FlushPolicy.COMMIT
@@ -659,7 +656,7 @@ public final class PartitionLog implements AutoCloseable {
             forcing.begin();
             reportUse();
             try {
-                claims.takeJournalKey(journal.newKey());
+                claims.takeJournalKey(journal.newKey(), forcedEndOffset);
             } finally {
                 forcing.end();
             }
@@ -887,7 +884,6 @@ public final class PartitionLog implements AutoCloseable {
         }
         if (claims.hasUnnotedHighWatermark()) {
             changingInUpkeep(() -> claims.noteHighWatermark(durableEndOffset()));
-            reportChange(); // the file is open now, and the write may have to be repeated
         }
     }
 
@@ -1032,7 +1028,12 @@ public final class PartitionLog implements AutoCloseable {
         epochs.persist();
         writer.restoreProducers(
                 ProducerRecovery.atEnd(
-                        context, segments.current(), Set.of(), new ArrayList<>(), met));
+                        context,
+                        files.list(directory()),
+                        segments.current(),
+                        Set.of(),
+                        new ArrayList<>(),
+                        met));
         context.files().syncDirectory(context.directory());
         guard.forgetDamageFrom(logEndOffset());
     }
@@ -1210,8 +1211,11 @@ public final class PartitionLog implements AutoCloseable {
                     false,
                     () -> {
                         clearReportedSuspicion();
-                        segments.close(writer.producers());
-                        claims.closeAt(logEndOffset()); // forces the directory too
+                        segments.close(
+                                writer.producers(),
+                                groupCommit.durableEndOffset(),
+                                copies.isPresent());
+                        claims.closeAt(logEndOffset());
                         groupCommit.forced(logEndOffset());
                         guard.close();
                         fence.restrictTo(FencedFiles.Access.READ);

@@ -234,12 +234,14 @@ class SlowDiskTest {
     void p10AWriteOfASmallFileThatHangsCountsToo() throws Exception {
         disk.onBeforeWrite(
                 path -> {
-                    if (path.toString().contains("leader-epochs")) {
+                    if (path.toString().endsWith(".producers")) {
                         hangs.countDown();
                         awaitRelease();
                     }
                 });
         PartitionLog log = replicas.log(TOPIC, 0).orElseThrow();
+        log.appendAsLeader(batch(), 1);
+        clock.advance(log.config().segmentAge()); // so the next append rolls
         Future<?> append = fsyncs.submit(() -> log.appendAsLeader(batch(), 1));
         assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
 

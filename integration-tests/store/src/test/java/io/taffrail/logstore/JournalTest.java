@@ -132,6 +132,79 @@ class JournalTest {
     }
 
     @Test
+    void aNewLogForcesOnlyItsCheckpointAndAnUnusedOneClosesWithoutTheDisk() throws IOException {
+        PartitionLog log = open(LOG_COUNT);
+        assertThat(forcedFiles()).containsExactly("checkpoint.tmp");
+        long operations = disk.operations();
+        log.close();
+        assertThat(disk.operations()).isEqualTo(operations);
+    }
+
+    private List<String> forcedFiles() {
+        return forced.stream()
+                .filter(name -> !name.equals("logs") && !name.startsWith("orders-"))
+                .toList();
+    }
+
+    @Test
+    void aSmallLogClosesWithOneFileAndKeepsItsProducers() throws IOException {
+        var unused = logs.get(0).appendAsLeader(SampleBatches.batch(7, 0, 0, "once"), 1);
+        logs.get(0).flush();
+        forced.clear();
+        logs.get(0).close();
+        assertThat(forcedFiles()).containsExactly("checkpoint.tmp");
+        cutPowerAndStart();
+        assertThat(logs.get(0).appendAsLeader(SampleBatches.batch(7, 0, 0, "once"), 1))
+                .isInstanceOf(AppendResult.Duplicate.class);
+    }
+
+    @Test
+    void afterACrashLogsKeepTheirKeysAndANewEpochSharesOneFsync() throws IOException {
+        appendToAll();
+        cutPowerAndStart();
+        assertThat(forced).doesNotContain("checkpoint.tmp");
+        forced.clear();
+        for (PartitionLog log : logs) {
+            log.appendAsLeader(SampleBatches.batch("new epoch"), 2);
+            var unused = log.whenDurable(3);
+        }
+        node.runAll();
+        assertThat(forced).containsExactly("journal");
+        cutPowerAndStart();
+        requireAll(Outcome.CLEAN, 3);
+        assertThat(logs.get(0).epochOf(1)).hasValue(1);
+        assertThat(logs.get(0).epochOf(2)).hasValue(2);
+        assertThat(
+                        LogVerifier.run(
+                                        new LogFiles(
+                                                disk,
+                                                JournaledNode.directory(0),
+                                                JournaledNode.partition(0)))
+                                .isSound())
+                .isTrue();
+    }
+
+    @Test
+    void aKeyThatWasKeptIsNotGivenOutAgain() throws IOException {
+        cutPowerAndStart();
+        acknowledge(logs.get(0), "truncated");
+        acknowledge(logs.get(0), "truncated too");
+        logs.get(0).truncateTo(1, TruncationReason.OUT_OF_ISR_AND_ELR);
+        acknowledge(logs.get(0), "new");
+        cutPowerAndStart();
+        assertThat(values(0)).containsExactly("value", "new");
+        requireClean(0);
+    }
+
+    @Test
+    void aLogThatTheSameProcessOpensAgainDropsItsKey() throws IOException {
+        cutPowerAndStart();
+        logs.get(0).abandon();
+        open(0).abandon();
+        assertThat(openWithoutJournal().logEndOffset()).isOne();
+    }
+
+    @Test
     void theStatusShowsUseAndFailures() throws IOException {
         appendToAll();
         assertThat(node.journal.status())

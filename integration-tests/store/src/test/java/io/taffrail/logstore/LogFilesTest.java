@@ -209,6 +209,7 @@ class LogFilesTest {
         try (LogFile sidecar = disk.open(DIRECTORY.resolve("fsynced-end"), OpenMode.READ_WRITE)) {
             sidecar.force(); // the operating system may write it back at any time
         }
+        disk.syncDirectory(DIRECTORY);
         disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
         PartitionLog cut = open(config);
         assertThat(cut.logEndOffset()).isEqualTo(10);

@@ -124,6 +124,11 @@ public record CompactionSwap(
         }
     }
 
+    /** Returns whether a file gives {@link #recover} work. */
+    public static boolean isLeftOver(Path file) {
+        return file.endsWith(FILE_NAME) || file.toString().endsWith(SUFFIX);
+    }
+
     private static SmallFile note(SegmentContext context) {
         return new SmallFile(context.files(), context.directory().resolve(FILE_NAME), KIND);
     }

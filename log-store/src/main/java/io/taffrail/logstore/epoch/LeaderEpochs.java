@@ -19,21 +19,23 @@ import java.util.TreeMap;
 
 /**
  * Leader epochs of one log, in memory and in the file {@code leader-epochs}. The file is a cache
- * (P20). An epoch is durable there before its first append, and recovery compares the file with the
- * entries.
+ * (P20). An epoch is durable there before the recovery point passes its start, because recovery
+ * reads all entries above that point. It compares the file with the entries.
  *
- * <p>Epochs and start offsets always ascend together. Changes need the log's lock. Any thread may
- * read, because readers get an immutable map.
+ * <p>Epochs and start offsets always ascend together. Changes need the log's lock; {@link #persist}
+ * does not. Any thread may read, because readers get an immutable map.
  */
 public final class LeaderEpochs {
     private static final String KIND = "taffrail-leader-epochs 1";
 
     private final SmallFile file;
     private volatile NavigableMap<Integer, Long> startOffsets;
+    private Map<Integer, Long> stored; // guarded by this
 
     private LeaderEpochs(SmallFile file, NavigableMap<Integer, Long> startOffsets) {
         this.file = file;
         this.startOffsets = startOffsets;
+        this.stored = startOffsets;
     }
 
     private static SmallFile file(FileSystem files, Path directory) {
@@ -80,21 +82,26 @@ public final class LeaderEpochs {
     }
 
     /** Writes the epochs in memory to the file. */
-    public void persist() throws IOException {
-        persist(startOffsets);
-    }
-
-    private void persist(Map<Integer, Long> epochs) throws IOException {
+    public synchronized void persist() throws IOException {
+        Map<Integer, Long> epochs = startOffsets;
         List<String> lines = new ArrayList<>();
         epochs.forEach((epoch, start) -> lines.add(epoch + " " + start));
         file.replace(lines);
+        stored = epochs;
+    }
+
+    /** Writes the file if the epochs have changed since it was read or written. */
+    public synchronized void persistChanges() throws IOException {
+        if (!startOffsets.equals(stored)) {
+            persist();
+        }
     }
 
     /**
-     * Begins an epoch, before its first entry is appended at {@code startOffset}. Durable when it
-     * returns.
+     * Begins an epoch, before its first entry is appended at {@code startOffset}. Does not change
+     * the file.
      */
-    public void begin(int epoch, long startOffset) throws IOException {
+    public void begin(int epoch, long startOffset) {
         check(
                 startOffsets.isEmpty() || epoch > startOffsets.lastKey(),
                 "epoch %d is not newer than those in %s",
@@ -103,7 +110,7 @@ public final class LeaderEpochs {
         NavigableMap<Integer, Long> next = new TreeMap<>(startOffsets);
         next.values().removeIf(start -> start >= startOffset); // epochs without entries
         next.put(epoch, startOffset);
-        persist(next);
+
         startOffsets = next;
     }
 

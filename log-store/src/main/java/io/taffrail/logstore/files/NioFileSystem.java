@@ -36,6 +36,8 @@ public final class NioFileSystem implements FileSystem {
     private static final Queue<ByteBuffer> SPARE_BUFFERS =
             new ArrayBlockingQueue<>(Math.max(8, 2 * Runtime.getRuntime().availableProcessors()));
 
+    private final SharedSyncs syncs = new SharedSyncs();
+
     @Override
     public LogFile open(Path file, OpenMode mode) throws IOException {
         return new NioLogFile(
@@ -128,9 +130,13 @@ public final class NioFileSystem implements FileSystem {
 
     @Override
     public void syncDirectory(Path directory) throws IOException {
-        try (Directory open = openDirectory(directory)) {
-            open.sync();
-        }
+        syncs.sync(
+                directory,
+                () -> {
+                    try (Directory open = openDirectory(directory)) {
+                        open.sync();
+                    }
+                });
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
@@ -76,6 +77,6 @@ public record SmallFile(FileSystem files, Path path, String kind) {
     }
 
     private static String checksum(String body) {
-        return String.format("%08x", Checksum.of(ByteBuffer.wrap(body.getBytes(UTF_8))));
+        return HexFormat.of().toHexDigits(Checksum.of(ByteBuffer.wrap(body.getBytes(UTF_8))));
     }
 }

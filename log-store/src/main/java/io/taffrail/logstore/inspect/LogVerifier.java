@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Complete verification of a log. It checks all checksums, the order of offsets and epochs, and
@@ -102,6 +103,10 @@ public final class LogVerifier {
         knownDurableEndOffset = log.knownDurableEndOffset();
     }
 
+    private long recoveryPoint() {
+        return checkpoint.map(Checkpoint::recoveryPoint).orElse(0L);
+    }
+
     private void judgeClaims() {
         long firstOffset =
                 segments.stream().mapToLong(s -> s.segment().baseOffset()).findFirst().orElse(0);
@@ -157,7 +162,7 @@ public final class LogVerifier {
     private void take(LogStep step) throws IOException {
         if (step instanceof SegmentBegins begins) {
             endSegment(false);
-            current = new SegmentProof(log, begins.segment(), epochs);
+            current = new SegmentProof(log, begins.segment(), epochs, recoveryPoint());
             expectedOffset = begins.segment().baseOffset();
             endOffset = Math.max(endOffset, expectedOffset);
         } else if (step instanceof Entry entry) {
@@ -184,8 +189,7 @@ public final class LogVerifier {
         if (current == null) {
             return;
         }
-        long recoveryPoint = checkpoint.map(Checkpoint::recoveryPoint).orElse(0L);
-        current.conclude(last, recoveryPoint, findings);
+        current.conclude(last, recoveryPoint(), findings);
         current.epochFinding().ifPresent(what -> damage(EPOCHS, what));
         segments.add(current.report());
     }
@@ -252,15 +256,22 @@ public final class LogVerifier {
     // Other files
 
     private void judgeEpochs() throws IOException {
-        boolean hasEntries = segments.stream().anyMatch(s -> s.summary().entries() > 0);
-        if (epochs.isPresent() || !hasEntries) {
+        if (epochs.isPresent()) {
             return;
         }
-        damage(
-                EPOCHS,
-                log.files().exists(log.directory().resolve(EPOCHS))
-                        ? "its checksum does not match its contents"
-                        : "it is missing");
+        OptionalLong firstOffset =
+                segments.stream()
+                        .filter(s -> s.summary().entries() > 0)
+                        .mapToLong(s -> s.segment().baseOffset())
+                        .findFirst();
+        if (firstOffset.isEmpty()) {
+            return;
+        }
+        if (log.files().exists(log.directory().resolve(EPOCHS))) {
+            damage(EPOCHS, "its checksum does not match its contents");
+        } else if (firstOffset.getAsLong() < recoveryPoint()) {
+            damage(EPOCHS, "it is missing");
+        }
     }
 
     private void judgeProducers() throws IOException {

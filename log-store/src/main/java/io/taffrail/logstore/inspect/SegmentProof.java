@@ -17,16 +17,19 @@ import java.util.OptionalInt;
 final class SegmentProof {
     private final SegmentFile segment;
     private final Optional<LeaderEpochs> epochs;
+    private final long epochsEndOffset; // the file may lack the epochs from here on
     private final List<IndexProof> indexes = new ArrayList<>();
     private SegmentSummary summary;
     private long records;
     private long damagedBytes;
     private Optional<String> epochFinding = Optional.empty();
 
-    SegmentProof(LogFiles log, SegmentFile segment, Optional<LeaderEpochs> epochs)
+    SegmentProof(
+            LogFiles log, SegmentFile segment, Optional<LeaderEpochs> epochs, long epochsEndOffset)
             throws IOException {
         this.segment = segment;
         this.epochs = epochs;
+        this.epochsEndOffset = epochsEndOffset;
         this.summary = SegmentSummary.empty(segment.baseOffset());
         for (IndexProof.Kind kind : IndexProof.Kind.values()) {
             indexes.add(
@@ -50,7 +53,9 @@ final class SegmentProof {
                         entry.position() + entry.bytes(),
                         RecordBatchLayout.maxTimestampMs(entry.buffer(), entry.at()));
         records += RecordBatchLayout.recordCount(entry.buffer(), entry.at());
-        compareEpochs(entry);
+        if (entry.baseOffset() < epochsEndOffset) {
+            compareEpochs(entry);
+        }
     }
 
     /**

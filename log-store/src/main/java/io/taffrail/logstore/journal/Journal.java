@@ -5,6 +5,7 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.JournalState;
 import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.model.Clock;
 import java.io.IOException;
@@ -17,7 +18,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -80,7 +80,7 @@ public final class Journal {
     private final IoTimer rounds;
     private final Executor executor;
     private final Consumer<Duration> onForced;
-    private final AtomicLong keys = new AtomicLong();
+    private final JournalKeys keys = new JournalKeys();
 
     /** Held while {@code journal-start} changes. Taken before {@link #fileLock}. */
     private final Object startLock = new Object();
@@ -142,8 +142,10 @@ public final class Journal {
      */
     public void start(long maxBytes) throws IOException {
         JournalReplay.Outcome outcome;
+        List<Path> logs;
         try {
-            outcome = JournalReplay.run(files, directory, logsDirectory);
+            logs = files.list(logsDirectory);
+            outcome = JournalReplay.run(files, directory, logs, executor);
         } catch (ResourceExhaustedException e) {
             throw e;
         } catch (IOException e) {
@@ -176,6 +178,7 @@ public final class Journal {
                     files.syncDirectory(directory);
                 }
                 empty(old.emptied(blocks));
+                keys.started(logs);
                 moveTo(State.RUNNING);
             } catch (IOException e) {
                 LOG.warn(
@@ -240,13 +243,21 @@ public final class Journal {
      * Called before a log is opened. After a replay that failed, a log without a checkpoint becomes
      * suspect, because nothing tells whether it had records in the journal.
      */
-    public void beforeOpening(Path log) throws IOException {
+    public JournalState beforeOpening(Path log) throws IOException {
         if (isStarted()
                 && notReplayed.isPresent()
                 && Checkpoint.readIfIntact(files, log).isEmpty()
                 && JournalReplay.wasUsed(files, log)) {
             Suspicion.JOURNAL_LOST.mark(files, log);
         }
+        boolean inherits = keys.opening(log);
+        return new JournalState(
+                true,
+                notReplayed,
+                key -> {
+                    keys.reserve(key);
+                    return inherits;
+                });
     }
 
     /** Returns whether the journal takes records while it has room. */
@@ -277,7 +288,7 @@ public final class Journal {
 
     /** Returns a key for a log's records, which no record in the journal has. */
     public long newKey() {
-        return keys.incrementAndGet();
+        return keys.next();
     }
 
     /** Returns how long the round in progress has taken so far, or zero if there is none. */

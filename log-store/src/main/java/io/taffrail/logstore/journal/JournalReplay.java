@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,9 +60,17 @@ public final class JournalReplay {
      */
     public static Outcome run(FileSystem files, Path directory, Path logsDirectory)
             throws IOException {
-        JournalReplay replay = new JournalReplay(files, directory, files.list(logsDirectory));
+        return run(files, directory, files.list(logsDirectory), Runnable::run);
+    }
+
+    /** Replays the journal into these logs, and lets {@code executor} help with their fsyncs. */
+    static Outcome run(FileSystem files, Path directory, List<Path> logs, Executor executor)
+            throws IOException {
+        JournalReplay replay = new JournalReplay(files, directory, logs);
         try {
-            return replay.finish(replay.write());
+            Optional<String> damage = replay.write();
+            new ParallelForcing(replay.logs.values()).run(executor);
+            return replay.finish(damage);
         } finally {
             replay.closeLogs();
         }
@@ -120,9 +129,7 @@ public final class JournalReplay {
     }
 
     private Outcome finish(Optional<String> damage) throws IOException {
-        for (LogReplay log : logs.values()) {
-            log.finish();
-        }
+
         if (holdsRecords) {
             LOG.info("replayed {} bytes of the journal for {} logs", replayedBytes, logs.size());
         }

@@ -49,10 +49,15 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
 
     /** Returns the snapshots in a directory, ordered by offset. */
     public static List<ProducerSnapshot> list(FileSystem files, Path directory) throws IOException {
+        return among(files, files.list(directory));
+    }
+
+    /** Returns the snapshots in the listing of a directory. */
+    public static List<ProducerSnapshot> among(FileSystem files, List<Path> names) {
         List<ProducerSnapshot> snapshots = new ArrayList<>();
-        for (Path file : files.list(directory)) {
+        for (Path file : names) {
             String name = file.getFileName().toString();
-            if (name.matches("\\d{20}\\" + SUFFIX)) {
+            if (name.endsWith(SUFFIX) && name.matches("\\d{20}\\" + SUFFIX)) {
                 snapshots.add(
                         new ProducerSnapshot(files, file, Long.parseLong(name.substring(0, 20))));
             }

@@ -58,7 +58,7 @@ public final class FsyncedEnd implements Closeable {
     private long highWatermark;
     private boolean unforced;
     private boolean nameUnforced;
-    private boolean torn; // a slot of the existing file is empty or damaged
+    private boolean torn; // a slot of the existing file is damaged
 
     private FsyncedEnd(FileSystem files, Path path) {
         this.files = files;
@@ -83,7 +83,7 @@ public final class FsyncedEnd implements Closeable {
         if (bytes.position() < OFFSET_BYTES
                 || bytes.getInt(0) != MAGIC
                 || bytes.getInt(CRC_POSITION) != crc(bytes)) {
-            torn = true;
+            torn |= !bytes.clear().equals(ByteBuffer.allocate(SLOT_BYTES)); // or never written
             return;
         }
         if (bytes.getLong(16) >= number) {
@@ -123,9 +123,10 @@ public final class FsyncedEnd implements Closeable {
         }
     }
 
-    /** Makes durable what was written since the file was last closed. */
+    /** Makes durable what this object has written. */
     public synchronized void force() throws IOException {
-        if (file != null && unforced) {
+        if (unforced) {
+            open();
             file.force();
             if (nameUnforced) {
                 files.syncDirectory(path.toAbsolutePath().getParent());
@@ -138,14 +139,26 @@ public final class FsyncedEnd implements Closeable {
     /** Writes the high watermark if it has risen. Does not force the file. */
     public synchronized void raiseHighWatermark(long newHighWatermark) throws IOException {
         if (newHighWatermark > highWatermark) {
-            writeSlot(offset, newHighWatermark);
+            boolean wasOpen = file != null;
+            try {
+                writeSlot(offset, newHighWatermark);
+            } finally {
+                if (!wasOpen) {
+                    close(); // a log without rounds of its own needs no second descriptor
+                }
+            }
+        }
+    }
+
+    /** Opens the file until {@link #close}, and creates it if it is missing. */
+    synchronized void open() throws IOException {
+        if (file == null) {
+            file = files.open(path, OpenMode.CREATE);
         }
     }
 
     private void writeSlot(long fsyncedEndOffset, long newHighWatermark) throws IOException {
-        if (file == null) {
-            file = files.open(path, OpenMode.CREATE);
-        }
+        open();
         unforced = true;
         number++;
         offset = fsyncedEndOffset;

@@ -39,7 +39,7 @@ import java.util.Set;
  *   <li>Recover the producers, delete segments below the log start, and recover the leader epochs.
  *   <li>Rewrite indexes that a power failure has torn.
  *   <li>Force everything that is kept, because what was read may only be in the page cache (P18).
- *   <li>Write a checkpoint without a journal key, because the log no longer needs the journal.
+ *   <li>Write a checkpoint without a journal key, unless the one on disk can stay.
  * </ol>
  *
  * Truncates nothing but a tail that is torn by the rule of P17, and deletes the segments above it.
@@ -50,7 +50,7 @@ public final class LogRecovery {
 
     private final SegmentContext context;
     private final FlushPolicy flush;
-    private final boolean ofNode;
+    private final JournalState journal;
     private final List<String> notes = new ArrayList<>();
     private final List<DamagedRange> damage = new ArrayList<>();
     private final List<Segment> segments = new ArrayList<>();
@@ -58,7 +58,9 @@ public final class LogRecovery {
     private final Set<Segment> verified = new HashSet<>(); // scanned, and without damage
     private final LeaderEpochs scannedEpochs;
 
+    private List<Path> names; // in the directory, before any segment was opened
     private Checkpoint checkpoint;
+    private boolean hasCheckpoint;
     private FsyncedEnd fsyncedEnd;
     private long knownEndOffset;
     private long trustedEndOffset;
@@ -68,11 +70,12 @@ public final class LogRecovery {
     private long bytesScanned;
     private boolean cutMayHaveBeenAcknowledged;
     private boolean marked; // with a suspicion, before this recovery
-    private boolean closedInOrder = true; // until proven otherwise
 
-    private LogRecovery(SegmentContext context, FlushPolicy flush, boolean ofNode) {
+    private LogRecovery(
+            SegmentContext context, List<Path> names, FlushPolicy flush, JournalState journal) {
         this.context = context;
-        this.ofNode = ofNode;
+        this.names = names;
+        this.journal = journal;
         this.flush = flush;
         this.scannedEpochs = LeaderEpochs.none(context.files(), context.directory());
     }
@@ -82,33 +85,32 @@ public final class LogRecovery {
      *
      * @param cleanEndOffset log end in the mark of the last clean shutdown, if there is a valid one
      *     (P3)
-     * @param notReplayed why the journal of the log's data directory has not been replayed; empty
-     *     if it has
-     * @param ofNode whether a controller must learn of a truncated tail, so that it leaves a {@link
-     *     Suspicion}
+     * @param names files in that directory
      * @throws NewerFormatException if an entry has a newer format than this version can read
      * @throws IOException if the log needs that replay, or cannot be read or written
      */
     public static RecoveredLog run(
             SegmentContext context,
+            List<Path> names,
             FlushPolicy flush,
             OptionalLong cleanEndOffset,
-            Optional<String> notReplayed,
-            boolean ofNode)
+            JournalState journal)
             throws IOException {
-        return new LogRecovery(context, flush, ofNode).run(cleanEndOffset, notReplayed);
+        return new LogRecovery(context, names, flush, journal).run(cleanEndOffset);
     }
 
-    private RecoveredLog run(OptionalLong cleanEndOffset, Optional<String> notReplayed)
-            throws IOException {
+    private RecoveredLog run(OptionalLong cleanEndOffset) throws IOException {
         removeUnfinishedFiles();
-        CompactionSwap.recover(context, notes);
+        if (names.stream().anyMatch(CompactionSwap::isLeftOver)) {
+            CompactionSwap.recover(context, notes);
+            names = files().list(context.directory());
+        }
         readClaims(cleanEndOffset);
-        checkJournal(notReplayed);
+        checkJournal(journal.notReplayed());
         openSegments(segmentBases());
         checkCommittedEnd();
         ProducerStates producers =
-                ProducerRecovery.atEnd(context, segments, verified, notes, damage);
+                ProducerRecovery.atEnd(context, names, segments, verified, notes, damage);
         deleteBelowLogStart(producers);
         LeaderEpochs epochs = recoverEpochs();
         Segment active = segments.get(segments.size() - 1);
@@ -119,7 +121,11 @@ public final class LogRecovery {
                 fsyncedEnd.lower(endOffset);
                 restoreIndexes(active);
             }
-            makeDurable(active);
+            if (!names.isEmpty()) { // otherwise the checkpoint's fsync covers the empty segment's
+                // name
+                makeDurable(active, cleanEndOffset);
+            }
+            storeClaims(active, epochs);
         } finally {
             active.rest();
             fsyncedEnd.close();
@@ -130,7 +136,7 @@ public final class LogRecovery {
     }
 
     private void removeUnfinishedFiles() throws IOException {
-        for (Path file : files().list(context.directory())) {
+        for (Path file : names) {
             if (file.toString().endsWith(SmallFile.UNFINISHED_SUFFIX)) {
                 files().delete(file);
                 notes.add("deleted the unfinished file " + file.getFileName());
@@ -145,8 +151,8 @@ public final class LogRecovery {
         } catch (DamagedFileException e) {
             notes.add(e.getMessage());
         }
+        hasCheckpoint = read.isPresent();
         if (read.isEmpty()) {
-            closedInOrder = false;
             long start = segmentBases().stream().findFirst().orElse(0L);
             if (!segmentBases().isEmpty()) {
                 notes.add("found no usable checkpoint, so every byte was verified");
@@ -163,32 +169,22 @@ public final class LogRecovery {
     }
 
     private void checkJournal(Optional<String> notReplayed) throws IOException {
-        if (checkpoint.dependsOnJournal()) {
-            if (notReplayed.isPresent()) {
-                throw new IOException(
-                        context.directory()
-                                + " was not closed, so its last records may only be in the journal, and "
-                                + notReplayed.get());
-            }
-            closedInOrder = false;
+        if (checkpoint.dependsOnJournal() && notReplayed.isPresent()) {
+            throw new IOException(
+                    context.directory()
+                            + " was not closed, so its last records may only be in the journal, and "
+                            + notReplayed.get());
         }
         for (Suspicion each : Suspicion.values()) {
-            if (each.isMarked(files(), context.directory())) {
+            if (each.isAmong(names)) {
                 marked = true;
                 notes.add(each.meaning());
             }
         }
     }
 
-    private List<Long> segmentBases() throws IOException {
-        List<Long> bases = new ArrayList<>();
-        for (Path file : files().list(context.directory())) {
-            String name = file.getFileName().toString();
-            if (name.matches("\\d{20}" + SegmentContext.LOG_SUFFIX.replace(".", "\\."))) {
-                bases.add(Long.parseLong(name.substring(0, 20)));
-            }
-        }
-        return bases;
+    private List<Long> segmentBases() {
+        return SegmentContext.offsetsOf(names, SegmentContext.LOG_SUFFIX);
     }
 
     // Segments
@@ -231,9 +227,8 @@ public final class LogRecovery {
             }
         }
         if (segments.isEmpty()) {
-            closedInOrder = false;
             Segment first = Segment.create(context, checkpoint.logStartOffset());
-            first.close(); // the last segment is reopened later
+            first.abandon(); // the last segment is reopened later
             segments.add(first);
             endOffset = first.endOffset();
         }
@@ -296,7 +291,6 @@ public final class LogRecovery {
      * it must then be deleted.
      */
     private boolean scan(long base, Optional<Long> nextBase) throws IOException {
-        closedInOrder = false;
         SegmentScan scan =
                 SegmentScan.run(
                         context,
@@ -362,7 +356,7 @@ public final class LogRecovery {
 
     /** Called before a truncation, because the next recovery finds no trace of it. */
     private void suspect() throws IOException {
-        if (ofNode && flush == FlushPolicy.COMMIT && !cutMayHaveBeenAcknowledged) {
+        if (journal.ofNode() && flush == FlushPolicy.COMMIT && !cutMayHaveBeenAcknowledged) {
             Suspicion.TAIL_TRUNCATED.mark(files(), context.directory());
         }
         cutMayHaveBeenAcknowledged = true;
@@ -396,7 +390,7 @@ public final class LogRecovery {
      */
     private void checkCommittedEnd() throws IOException {
         if (damage.isEmpty() && endOffset < committedEndOffset()) {
-            if (ofNode) {
+            if (journal.ofNode()) {
                 Suspicion.END_LOST.mark(files(), context.directory());
             }
             marked = true;
@@ -446,26 +440,25 @@ public final class LogRecovery {
     // Epochs
 
     /**
-     * Reads the leader epochs and compares them with the entries. Rebuilds the file if they differ,
-     * because it is only a cache (P20).
+     * Reads the leader epochs and compares them with the entries. Rebuilds them if they differ,
+     * because the file is only a cache (P20).
      */
     private LeaderEpochs recoverEpochs() throws IOException {
         LeaderEpochs epochs =
                 LeaderEpochs.read(files(), context.directory())
                         .orElseGet(() -> LeaderEpochs.none(files(), context.directory()));
-        var before = epochs.startOffsets();
+
         epochs.truncateFromEnd(trustedEndOffset);
         if (!EpochProof.holds(epochs, trustedSegments())) {
-            epochs = scanEpochs();
+            epochs.truncateFromEnd(0);
+            scanEpochs(epochs);
             // Moving the log start does not write the file, so an emptied log has old epochs there.
             if (!trustedSegments().isEmpty()) {
                 notes.add("rebuilt leader-epochs, which did not agree with the entries");
             }
         }
         scannedEpochs.startOffsets().forEach(epochs::found);
-        if (!epochs.startOffsets().equals(before)) {
-            epochs.persist();
-        }
+
         return epochs;
     }
 
@@ -475,8 +468,7 @@ public final class LogRecovery {
                 .toList();
     }
 
-    private LeaderEpochs scanEpochs() throws IOException {
-        LeaderEpochs epochs = LeaderEpochs.none(files(), context.directory());
+    private void scanEpochs(LeaderEpochs epochs) throws IOException {
         for (Segment segment : trustedSegments()) {
             long[] previousEnd = {segment.baseOffset()}; // start of the next epoch: see SegmentScan
             SegmentEntries.visit(
@@ -490,7 +482,6 @@ public final class LogRecovery {
                     },
                     SegmentEntries.addingTo(damage));
         }
-        return epochs;
     }
 
     // Indexes, fsync and report
@@ -519,16 +510,16 @@ public final class LogRecovery {
      * with their file. Indexes and producer snapshots need no fsync here, because they can be
      * rebuilt.
      */
-    private void makeDurable(Segment active) throws IOException {
-        if (closedInOrder && notes.isEmpty() && damage.isEmpty()) {
-            // Every segment was closed below the recovery point, so its entries were forced. But
-            // the directory may not be: a log looks the same if the process died while it was
-            // deleting segments, and those must not come back after a power failure.
-            files().syncDirectory(context.directory());
-            return;
-        }
+    private void makeDurable(Segment active, OptionalLong cleanEndOffset) throws IOException {
+        // Without indexes or a clean stop, the process may have died before the fsync of a
+        // truncation.
+        boolean wasClosed =
+                isAsItWasLeft()
+                        && (!scanned.contains(active)
+                                || cleanEndOffset.equals(OptionalLong.of(endOffset)));
         for (Segment segment : segments) {
-            if (segment.endOffset() > checkpoint.recoveryPoint() || segment == active) {
+            if (segment.endOffset() > checkpoint.recoveryPoint()
+                    || (segment == active && !wasClosed)) {
                 segment.acquire();
                 try {
                     segment.force();
@@ -537,19 +528,53 @@ public final class LogRecovery {
                 }
             }
         }
+        // Always, because a log looks the same if the process died while it was deleting segments.
+        // Those must not come back after a power failure.
         files().syncDirectory(context.directory());
-        long highWatermark = Math.min(checkpoint.highWatermark(), endOffset);
-        checkpoint =
+    }
+
+    private boolean isAsItWasLeft() {
+        return hasCheckpoint && notes.isEmpty() && damage.isEmpty();
+    }
+
+    /**
+     * Stores that the log is durable up to its end. A log that keeps its journal key continues like
+     * one in use, so its checkpoint waits until it rests.
+     */
+    private void storeClaims(Segment active, LeaderEpochs epochs) throws IOException {
+        boolean hasGrown = endOffset > checkpoint.recoveryPoint();
+        boolean keepsKey =
+                isAsItWasLeft()
+                        && flush == FlushPolicy.COMMIT
+                        && checkpoint.dependsOnJournal()
+                        && checkpoint.recoveryPoint() >= active.baseOffset()
+                        && journal.keepKey().test(checkpoint.journalKey());
+        if (!(keepsKey && hasGrown)) {
+            epochs.persistChanges();
+        }
+        if (!keepsKey) {
+            writeCheckpoint();
+        }
+        if (damage.isEmpty()
+                && (hasGrown
+                        || !names.contains(context.directory().resolve(FsyncedEnd.FILE_NAME)))) {
+            fsyncedEnd.open(); // the file shows the replay that the log has had a checkpoint
+            fsyncedEnd.raise(endOffset);
+        }
+    }
+
+    private void writeCheckpoint() throws IOException {
+        Checkpoint next =
                 new Checkpoint(
                         context.partition(),
                         damage.isEmpty() ? endOffset : checkpoint.recoveryPoint(),
                         checkpoint.logStartOffset(),
-                        highWatermark,
+                        Math.min(checkpoint.highWatermark(), endOffset),
                         checkpoint.tombstoneHorizon(),
                         Math.min(checkpoint.compactedEndOffset(), endOffset));
-        checkpoint.write(files(), context.directory());
-        if (damage.isEmpty()) {
-            fsyncedEnd.write(endOffset);
+        if (!hasCheckpoint || !next.equals(checkpoint)) {
+            next.write(files(), context.directory());
+            checkpoint = next;
         }
     }
 

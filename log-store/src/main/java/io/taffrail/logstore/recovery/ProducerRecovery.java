@@ -10,6 +10,8 @@ import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.model.batch.Markers;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
@@ -21,31 +23,35 @@ public final class ProducerRecovery {
      * Returns the producer state at the end of a log that was opened or truncated. Deletes damaged
      * snapshots and those above the end.
      *
+     * @param names files in the log's directory
      * @param verified segments whose entries the caller has just verified
      * @param damage receives the damage that hides entries from the state
      */
     public static ProducerStates atEnd(
             SegmentContext context,
+            List<Path> names,
             List<Segment> segments,
             Set<Segment> verified,
             List<String> notes,
             List<DamagedRange> damage)
             throws IOException {
         long endOffset = segments.get(segments.size() - 1).endOffset();
-        for (ProducerSnapshot snapshot :
-                ProducerSnapshot.list(context.files(), context.directory())) {
+        List<ProducerSnapshot> intact = new ArrayList<>();
+        for (ProducerSnapshot snapshot : ProducerSnapshot.among(context.files(), names)) {
             if (snapshot.offset() > endOffset) {
                 context.files().delete(snapshot.path());
                 continue;
             }
             try {
                 snapshot.verify();
+                intact.add(snapshot);
             } catch (DamagedFileException e) {
                 notes.add(e.getMessage());
                 context.files().delete(snapshot.path());
             }
         }
-        return asOf(endOffset, context, segments, verified, SegmentEntries.addingTo(damage));
+        return asOf(
+                endOffset, context, intact, segments, verified, SegmentEntries.addingTo(damage));
     }
 
     /**
@@ -58,6 +64,7 @@ public final class ProducerRecovery {
         return asOf(
                 offset,
                 context,
+                ProducerSnapshot.list(context.files(), context.directory()),
                 segments,
                 Set.of(),
                 (damage, endOffset) -> {
@@ -68,14 +75,14 @@ public final class ProducerRecovery {
     private static ProducerStates asOf(
             long offset,
             SegmentContext context,
+            List<ProducerSnapshot> snapshots,
             List<Segment> segments,
             Set<Segment> verified,
             SegmentEntries.DamageHandler onDamage)
             throws IOException {
         ProducerStates producers = new ProducerStates(context.maxProducers());
         long from = segments.get(0).baseOffset();
-        for (ProducerSnapshot snapshot :
-                ProducerSnapshot.list(context.files(), context.directory())) {
+        for (ProducerSnapshot snapshot : snapshots) {
             if (snapshot.offset() <= offset) {
                 try {
                     producers = snapshot.read(context.maxProducers());

@@ -53,6 +53,10 @@ public enum Suspicion {
         files.syncDirectory(directory);
     }
 
+    boolean isAmong(List<Path> names) {
+        return names.stream().anyMatch(name -> name.endsWith(fileName));
+    }
+
     public boolean isMarked(FileSystem files, Path directory) throws IOException {
         return files.exists(directory.resolve(fileName));
     }

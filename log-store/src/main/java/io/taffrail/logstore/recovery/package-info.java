@@ -25,10 +25,10 @@
  *       the segments that are left.
  *   <li><b>compaction</b>: A rewritten segment replaces its original by one rename; see {@link
  *       io.taffrail.logstore.compaction}.
- *   <li><b>the file {@code fsynced-end}</b>: Rounds of fsync write it but do not force it. It has
- *       two slots, written in turn, each with its own checksum. After a power failure it may claim
- *       less than is true, but never more. The exception is its high watermark: with {@code
- *       flush=os} it may lie above the log end, and recovery lowers it.
+ *   <li><b>the file {@code fsynced-end}</b>: Rounds of fsync write it, and only checkpoints force
+ *       it. It has two slots, written in turn, each with its own checksum. After a power failure it
+ *       may claim less than is true, but never more. The exception is its high watermark: with
+ *       {@code flush=os} it may lie above the log end, and recovery lowers it.
  * </ul>
  */
 package io.taffrail.logstore.recovery;

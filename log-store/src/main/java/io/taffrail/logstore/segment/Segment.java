@@ -44,6 +44,7 @@ public final class Segment {
     private volatile SegmentSummary summary;
     private final AtomicInteger generation = new AtomicInteger();
     private final AtomicLong lentBytes = new AtomicLong();
+    private boolean discardedWrite; // needs the log's lock
     private volatile SegmentIndexes activeIndexes; // null once closed
     private volatile SoftReference<SegmentIndexes> closedIndexes = new SoftReference<>(null);
 
@@ -205,7 +206,13 @@ public final class Segment {
 
     /** Removes what a write left after the last entry when the disk was full. */
     public void discardUnfinishedWrite() throws IOException {
+        discardedWrite = true;
         fileForAppends(OpenMode.READ_WRITE).truncate(summary.logBytes());
+    }
+
+    /** Returns whether the file may need an fsync although all its entries have had one. */
+    public boolean hasDiscardedWrite() {
+        return discardedWrite;
     }
 
     /** Forces everything that was written. The segment must be active or acquired by the caller. */

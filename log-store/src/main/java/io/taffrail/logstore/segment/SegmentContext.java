@@ -4,7 +4,10 @@ package io.taffrail.logstore.segment;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.model.TopicPartition;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.regex.Pattern;
 
 /**
  * Settings and files that all segments of a log share.
@@ -23,6 +26,9 @@ public record SegmentContext(
         BooleanSupplier abortsOnDisk) {
     public static final String LOG_SUFFIX = ".log";
 
+    private static final int OFFSET_DIGITS = 20;
+    private static final Pattern OFFSET = Pattern.compile("\\d{20}");
+
     /**
      * Returns the path of a file of the segment at {@code baseOffset}. The name is the offset in 20
      * digits and a suffix, so that names sort like offsets.
@@ -33,7 +39,22 @@ public record SegmentContext(
 
     /** Returns the path of a file of a segment in the directory of any log. */
     public static Path file(Path directory, long baseOffset, String suffix) {
-        return directory.resolve(String.format("%020d%s", baseOffset, suffix));
+        String digits = Long.toString(baseOffset);
+        return directory.resolve("0".repeat(OFFSET_DIGITS - digits.length()) + digits + suffix);
+    }
+
+    /** Returns the offsets in the names of the files that have this suffix. */
+    public static List<Long> offsetsOf(List<Path> paths, String suffix) {
+        List<Long> offsets = new ArrayList<>();
+        for (Path path : paths) {
+            String name = path.getFileName().toString();
+            if (name.length() == OFFSET_DIGITS + suffix.length()
+                    && name.endsWith(suffix)
+                    && OFFSET.matcher(name).lookingAt()) {
+                offsets.add(Long.parseLong(name.substring(0, OFFSET_DIGITS)));
+            }
+        }
+        return offsets;
     }
 
     /** Returns the context of the same log with other access to its files. */

@@ -26,6 +26,7 @@ class LeaderEpochsTest {
         epochs.begin(2, 0);
         epochs.begin(3, 10);
         epochs.begin(7, 25);
+        epochs.persistChanges();
     }
 
     @Test
