@@ -7,6 +7,15 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class ClientTraffic {
     private final AtomicLong received = new AtomicLong();
     private final AtomicLong served = new AtomicLong();
+    private final Runnable afterServing;
+
+    public ClientTraffic() {
+        this(() -> {});
+    }
+
+    ClientTraffic(Runnable afterServing) {
+        this.afterServing = afterServing;
+    }
 
     public void onReceived(long bytes) {
         received.addAndGet(bytes);
@@ -14,6 +23,7 @@ public final class ClientTraffic {
 
     public void onServed(long bytes) {
         served.addAndGet(bytes);
+        afterServing.run();
     }
 
     public long receivedBytes() {

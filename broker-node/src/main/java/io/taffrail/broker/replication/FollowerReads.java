@@ -10,12 +10,14 @@ import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RecentEntries;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.transaction.Visibility;
+import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -28,6 +30,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class FollowerReads implements ReadableReplica {
     private static final long NO_SUBSCRIPTION = -1;
+    private static final long REPORT_NANOS = Duration.ofSeconds(1).toNanos();
     private static final Optional<LogFailure> NOT_SERVING =
             Optional.of(
                     LogFailure.of(
@@ -37,7 +40,9 @@ final class FollowerReads implements ReadableReplica {
     private final int brokerId;
     private final int leaderEpoch;
     private final LogQueues queues;
-    private final ClientTraffic traffic = new ClientTraffic();
+    private final ClientTraffic traffic = new ClientTraffic(this::reportServed);
+    private final Clock clock;
+    private final Runnable acknowledge;
     private final ReplicaListeners readers = new ReplicaListeners();
 
     /** Newest subscription that has ended. A step that hung may still bring marks of it. */
@@ -47,12 +52,17 @@ final class FollowerReads implements ReadableReplica {
     private volatile long highWatermark; // of this epoch, unlike that of the log
     private volatile boolean allowedByMetadata;
     private volatile int partitionCount;
+    private volatile long nextReportNanos;
 
     FollowerReads(
             ReplicaEnvironment environment,
             PartitionLog log,
             PartitionEntry entry,
-            int partitionCount) {
+            int partitionCount,
+            Runnable acknowledge) {
+        this.clock = environment.clock();
+        this.acknowledge = acknowledge;
+        this.nextReportNanos = clock.nanoTime();
         this.log = log;
         this.brokerId = environment.brokerId();
         this.leaderEpoch = entry.leaderEpoch();
@@ -81,6 +91,18 @@ final class FollowerReads implements ReadableReplica {
         }
         servingSubscription = serving;
         return changed;
+    }
+
+    /**
+     * Asks for an acknowledgement with the served bytes, because a partition without appends has
+     * few.
+     */
+    private void reportServed() {
+        long nowNanos = clock.nanoTime();
+        if (nowNanos - nextReportNanos >= 0) {
+            nextReportNanos = nowNanos + REPORT_NANOS;
+            acknowledge.run();
+        }
     }
 
     void wakeReaders() {

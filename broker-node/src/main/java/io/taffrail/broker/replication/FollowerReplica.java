@@ -84,7 +84,7 @@ final class FollowerReplica implements ReplicationTarget {
         this.leaderEpoch = entry.leaderEpoch();
         this.subscriptions = subscriptions;
         this.onCaughtUp = onCaughtUp;
-        this.reads = new FollowerReads(environment, log, entry, partitionCount);
+        this.reads = new FollowerReads(environment, log, entry, partitionCount, listeners::tell);
         this.state = environment.rules().follower(environment.brokerId(), leaderEpoch);
     }
 
