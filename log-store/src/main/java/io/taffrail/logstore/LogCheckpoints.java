@@ -20,7 +20,7 @@ public final class LogCheckpoints {
     private final LogClaims claims;
     private final Optional<LogTail> tail;
 
-    private volatile boolean atRest;
+    private volatile boolean atRest = true; // no change since the files were released
     private volatile boolean comingToRest;
     private long lastEndOffset = -1; // log end at the last call of storeOrRest
 
@@ -37,12 +37,11 @@ public final class LogCheckpoints {
         this.segments = segments;
         this.claims = claims;
         this.tail = tail;
-        this.atRest = claims.storedRecoveryPoint() == segments.endOffset();
     }
 
-    /** Returns whether the log holds no file for appends, and its checkpoint is up to date. */
+    /** Returns whether the log holds no file for appends, and all its claims are durable. */
     public boolean isAtRest() {
-        return atRest && claims.isStored();
+        return atRest && claims.coverLog(segments.endOffset());
     }
 
     /** Called after each change of the log, on any thread. */
@@ -111,7 +110,13 @@ public final class LogCheckpoints {
         }
         guard.exclusivelyInUpkeep(
                 () -> {
-                    claims.raiseRecoveryPoint(groupCommit.durableEndOffset());
+                    long endOffset = segments.endOffset();
+                    if (claims.storedRecoveryPoint() != endOffset) {
+                        claims.raiseRecoveryPoint(groupCommit.durableEndOffset());
+                    } else if (!claims.coverLog(endOffset)) {
+                        claims.noteHighWatermark(endOffset);
+                        claims.forceNotes();
+                    }
                     if (isForced()) {
                         segments.rest();
                         claims.close();

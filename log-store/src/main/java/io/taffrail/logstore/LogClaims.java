@@ -88,8 +88,18 @@ final class LogClaims {
         return stored.recoveryPoint();
     }
 
+    /**
+     * Returns whether recovery point and high watermark are durable for a log that is forced to its
+     * end.
+     */
+    boolean coverLog(long logEndOffset) {
+        Checkpoint now = stored;
+        return now.recoveryPoint() == logEndOffset
+                && highWatermark <= Math.max(now.highWatermark(), fsyncedEnd.forcedHighWatermark());
+    }
+
     /** Returns whether the checkpoint has all claims. */
-    boolean isStored() {
+    private boolean isStored() {
         Checkpoint now = stored;
         return now.equals(checkpoint(logStartOffset, now.journalKey()));
     }
@@ -223,6 +233,7 @@ final class LogClaims {
         }
         next.write(context.files(), context.directory());
         stored = next;
+        fsyncedEnd.directoryForced();
     }
 
     private Checkpoint checkpoint(long newLogStart, long newJournalKey) {

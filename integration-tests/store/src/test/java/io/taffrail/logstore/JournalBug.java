@@ -20,7 +20,7 @@ enum JournalBug {
     /** Blocks are reused before the journal's start has moved past them. */
     START_NOT_FORCED("SUSPECT"),
     /** A log keeps its key when it is truncated, so the replay counts records that are gone. */
-    KEY_KEPT("outcome=LOST"),
+    KEY_KEPT("CORRUPT"),
     /** The replay is left out, and no log becomes suspect. */
     REPLAY_SKIPPED("acknowledged end");
 

@@ -140,6 +140,16 @@ class JournalTest {
         assertThat(disk.operations()).isEqualTo(operations);
     }
 
+    @Test
+    void aLogWhoseRecoveryPointIsAtItsEndRestsWithOneFsync() throws IOException {
+        logs.get(0).advanceHighWatermark(1);
+        logs.get(0).checkpoints().rest();
+        assertThat(logs.get(0).checkpoints().isAtRest()).isTrue();
+        assertThat(forced).containsExactly("fsynced-end");
+        cutPowerAndStart();
+        assertThat(logs.get(0).highWatermark()).isOne();
+    }
+
     private List<String> forcedFiles() {
         return forced.stream()
                 .filter(name -> !name.equals("logs") && !name.startsWith("orders-"))

@@ -33,6 +33,7 @@ final class LogRace implements LogListener {
         FIRST_FSYNC,
         FSYNC_AFTER_ROLL,
         JOURNAL,
+        PROGRESS,
         CHECKPOINT,
         HIGH_WATERMARK,
         ROLL_BY_AGE,
@@ -113,6 +114,7 @@ final class LogRace implements LogListener {
                 log.checkpoint(); // the next one finds the log quiet, and forces it
                 yield log::checkpoint;
             }
+            case PROGRESS -> log.checkpoints()::store;
             case HIGH_WATERMARK -> log::noteHighWatermark;
             case ROLL_BY_AGE -> log::rollIfTooOld;
             case RETENTION -> {

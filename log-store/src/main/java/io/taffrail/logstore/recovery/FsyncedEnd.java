@@ -69,6 +69,7 @@ public final class FsyncedEnd implements Closeable {
     public static FsyncedEnd read(FileSystem files, Path directory) throws IOException {
         FsyncedEnd end = new FsyncedEnd(files, directory.resolve(FILE_NAME));
         try (LogFile existing = files.open(end.path, OpenMode.READ)) {
+            end.unforced = true; // it may be only in the page cache
             end.readSlot(existing, 0);
             end.readSlot(existing, 1);
         } catch (NoSuchFileException e) {
@@ -111,6 +112,11 @@ public final class FsyncedEnd implements Closeable {
         return highWatermark;
     }
 
+    /** Returns the high watermark if it is known to be durable, or else 0. */
+    public synchronized long forcedHighWatermark() {
+        return unforced ? 0 : highWatermark;
+    }
+
     /** Writes the end of a round of fsync. Does not force the file. */
     public synchronized void write(long fsyncedEndOffset) throws IOException {
         writeSlot(fsyncedEndOffset, highWatermark);
@@ -123,7 +129,12 @@ public final class FsyncedEnd implements Closeable {
         }
     }
 
-    /** Makes durable what this object has written. */
+    /** Called when the directory of an open log has been forced. Recovery has created the file. */
+    public synchronized void directoryForced() {
+        nameUnforced = false;
+    }
+
+    /** Makes the contents durable. */
     public synchronized void force() throws IOException {
         if (unforced) {
             open();
@@ -160,13 +171,17 @@ public final class FsyncedEnd implements Closeable {
     private void writeSlot(long fsyncedEndOffset, long newHighWatermark) throws IOException {
         open();
         unforced = true;
-        number++;
+        long next = number + 1;
+        boolean wasTorn = torn;
+        torn = true; // if the write fails, the slot may hold anything
+        ByteBuffer bytes = ByteBuffer.allocate(SLOT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        bytes.putInt(MAGIC).putInt(0).putLong(fsyncedEndOffset).putLong(next);
+        bytes.putInt(crc(bytes)).putLong(newHighWatermark).putInt(highWatermarkCrc(bytes)).flip();
+        file.write((next & 1) * SECTOR_BYTES, bytes);
+        torn = wasTorn;
+        number = next;
         offset = fsyncedEndOffset;
         highWatermark = newHighWatermark;
-        ByteBuffer bytes = ByteBuffer.allocate(SLOT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        bytes.putInt(MAGIC).putInt(0).putLong(offset).putLong(number);
-        bytes.putInt(crc(bytes)).putLong(highWatermark).putInt(highWatermarkCrc(bytes)).flip();
-        file.write((number & 1) * SECTOR_BYTES, bytes);
     }
 
     /**

@@ -555,10 +555,10 @@ public final class LogRecovery {
         if (!keepsKey) {
             writeCheckpoint();
         }
-        if (damage.isEmpty()
-                && (hasGrown
-                        || !names.contains(context.directory().resolve(FsyncedEnd.FILE_NAME)))) {
+        if (!names.contains(context.directory().resolve(FsyncedEnd.FILE_NAME))) {
             fsyncedEnd.open(); // the file shows the replay that the log has had a checkpoint
+        }
+        if (damage.isEmpty() && hasGrown) {
             fsyncedEnd.raise(endOffset);
         }
     }
