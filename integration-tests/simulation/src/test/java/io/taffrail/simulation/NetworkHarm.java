@@ -2,9 +2,12 @@
 package io.taffrail.simulation;
 
 import io.taffrail.simulation.network.SimNetwork;
+import java.time.Duration;
 
 /** Faults of the network. Each method runs {@code happened} once its fault has taken place. */
 final class NetworkHarm {
+    private static final Duration LONGEST_JITTER = Duration.ofMillis(150);
+
     private final SimCluster cluster;
     private final SimNetwork network;
     private final SimChance chance;
@@ -63,6 +66,15 @@ final class NetworkHarm {
 
     void delay(Runnable happened) {
         network.delay(node().id(), node().id(), chance.aWhile());
+        happened.run();
+    }
+
+    void jitter(Runnable happened) {
+        for (SimNode from : cluster.brokers()) {
+            for (SimNode to : cluster.brokers()) {
+                network.delay(from.id(), to.id(), chance.some(LONGEST_JITTER));
+            }
+        }
         happened.run();
     }
 }

@@ -105,6 +105,7 @@ final class PlantedBugsSimulationTest {
             // An honest disk loses only unacknowledged bytes. BIT_FLIP also damages others.
             case TORN_TAIL_TAKEN_FOR_HARMLESS ->
                     EnumSet.of(SimFault.BIT_FLIP, SimFault.KILL, SimFault.POWER_CUT_AT_WORK);
+            case READ_ENDS_AT_THE_FOLLOWERS_END -> EnumSet.of(SimFault.JITTER, SimFault.ELECTION);
             case COMMITTED_RECORDS_TRUNCATED -> SimFault.withDisksSetBack();
             default -> SimFault.accidents();
         };

@@ -57,6 +57,10 @@ public enum SimFault {
      * is a snapshot of the same registration, so nothing shows that it is old.
      */
     DISK_SET_BACK,
+    /**
+     * Packets between all brokers are a little slow, so that their connections overtake each other.
+     */
+    JITTER,
     /** Another member joins the consumer group. */
     MEMBER_JOINS,
     /** A second process starts with the name of a member. */

@@ -80,6 +80,7 @@ public final class SimNemesis {
             case ONE_WAY_CUT -> network.cutOneWay(happened);
             case PAIR_CUT -> network.cutBothWays(happened);
             case DELAY -> network.delay(happened);
+            case JITTER -> network.jitter(happened);
             case FULL_DISK -> disks.fill(happened);
             case DISK_STALL -> disks.stall(happened);
             case BIT_FLIP -> copies.flipBit(happened);
