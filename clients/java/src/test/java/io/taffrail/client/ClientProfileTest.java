@@ -153,4 +153,17 @@ class ClientProfileTest {
         write("tls-ca: ca");
         assertThatThrownBy(() -> load(null)).hasMessageContaining("must contain names of profiles");
     }
+
+    @Test
+    void theRackComesFromTheVariableUnlessAProfileIsNamed() throws IOException {
+        Path file =
+                Files.writeString(
+                        folder.resolve("racks.yaml"), "default:\n  bootstrap: a:1\n  rack: east\n");
+        Map<String, String> variables =
+                Map.of("TAFFRAIL_CLIENT_CONFIG", file.toString(), "TAFFRAIL_CLIENT_RACK", "west");
+
+        assertThat(ClientProfile.load(Optional.empty(), variables).settings().rack())
+                .isEqualTo("west");
+        assertThat(ClientProfile.load(Optional.of("default"), variables).rack()).isEqualTo("east");
+    }
 }

@@ -37,6 +37,7 @@ import io.taffrail.client.admin.NewTopic;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.node.groups.TestMember;
+import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -111,14 +112,20 @@ interface ForwardingTests {
                 TaffrailClient.connect(
                         ClientSettings.of(cluster().processes().bootstrap()).withRack("zone-1"))) {
             var consumer = client.newConsumer();
-            consumer.assign(io.taffrail.client.PartitionRef.of(topic, 0), StartFrom.earliest());
-            assertThat(consumer.poll(Duration.ofSeconds(60))).hasSize(1);
+            // The client turns to the leader if its first connection is slow.
+            Deadline.await(
+                    "the follower sends from its file",
+                    () -> {
+                        consumer.assign(
+                                io.taffrail.client.PartitionRef.of(topic, 0), StartFrom.earliest());
+                        assertThat(consumer.poll(Duration.ofSeconds(60))).hasSize(1);
+                        return metricOfNode1(fromFile) - sent > value.length();
+                    });
         }
 
         assertThat(metricOfNode1(FORWARDED)).isEqualTo(forwarded);
         assertThat(metricOfNode1("taffrail_fetch_follower_bytes_total") - served)
                 .isGreaterThan(3.0 * value.length());
-        assertThat(metricOfNode1(fromFile) - sent).isGreaterThan(value.length());
     }
 
     private double metricOfNode1(String name) throws IOException {
