@@ -11,8 +11,8 @@ import java.util.stream.IntStream;
 
 /** Order and number of the rounds of one row. */
 final class Turns {
-    /** Share of the machine above which a resting side has disturbed a round. */
-    private static final double DISTURBING_PERCENT = 5;
+    /** Share of the machine by which a resting side may exceed its quietest rest so far. */
+    private static final double DISTURBING_PERCENT = 4;
 
     interface Round {
         Map<Figure, Double> run(int side) throws IOException;
@@ -34,12 +34,22 @@ final class Turns {
             for (int turn = 0; turn < sides; turn++) {
                 int side = (pair + turn) % sides;
                 Map<Figure, Double> figures = round.run(side);
-                if (figures.getOrDefault(Figure.RESTING_PERCENT, 0.0) > DISTURBING_PERCENT) {
+                if (isDisturbed(figures, rounds.get(side))) {
                     figures = round.run(side);
                 }
                 rounds.get(side).add(figures);
             }
         }
         return rounds;
+    }
+
+    private static boolean isDisturbed(
+            Map<Figure, Double> round, List<Map<Figure, Double>> earlier) {
+        return resting(round)
+                > DISTURBING_PERCENT + earlier.stream().mapToDouble(Turns::resting).min().orElse(0);
+    }
+
+    private static double resting(Map<Figure, Double> round) {
+        return round.getOrDefault(Figure.RESTING_PERCENT, 0.0);
     }
 }

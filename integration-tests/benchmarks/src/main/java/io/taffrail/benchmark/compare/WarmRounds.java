@@ -37,6 +37,9 @@ final class WarmRounds {
      */
     private static final int QUIET_WORK_MS = 25;
 
+    /** Further processor time in a quiet step for each node after the first. */
+    private static final int IDLE_NODE_MS = 10;
+
     /** Quiet steps after which a deletion, which runs in the background, counts as finished. */
     private static final int DELETION_STEPS = 7;
 
@@ -155,15 +158,15 @@ final class WarmRounds {
 
     private Map<Figure, Double> run() throws Exception {
         Usage workBefore = withoutJit();
-
         Usage before = bench.usage();
         Map<Figure, Double> figures = new EnumMap<>(trial.round(length));
         Usage used = bench.usage().minus(before);
         Usage work = withoutJit().minus(workBefore);
-        figures.put(Figure.JIT_PERCENT, Math.max(0, 100 - 100 * work.cpu() / used.cpu()));
+        figures.put(
+                Figure.JIT_PERCENT,
+                used.cpu() == 0 ? 0 : 100 * (used.cpu() - work.cpu()) / used.cpu());
         lastRoundMb = figures.getOrDefault(Figure.MEGABYTES, 0.0) * bench.nodeCount();
         storedMb += lastRoundMb;
-
         return figures;
     }
 
@@ -186,7 +189,7 @@ final class WarmRounds {
             TimeUnit.MILLISECONDS.sleep(QUIET_STEP_MS);
             Usage used = bench.usage().minus(before);
             long diskMs = DiskWrites.to(bench.folder()).minus(diskBefore).busyMs();
-            double cpuMs = 1_000 * used.cpu();
+            double cpuMs = 1_000 * used.cpu() - IDLE_NODE_MS * (bench.nodeCount() - 1);
             quiet = cpuMs < QUIET_WORK_MS && diskMs < QUIET_WORK_MS ? quiet + 1 : 0;
         }
     }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.taffrail.benchmark.Samples;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -40,19 +42,20 @@ class CompareTest {
 
     @Test
     void roundThatTheRestingSideDisturbedIsRepeatedOnce() throws IOException {
-        Iterator<Double> resting = List.of(30.0, 20.0, 1.0).iterator();
+        Iterator<Double> resting = List.of(30.0, 20.0, 1.0, 6.0, 2.0, 21.0).iterator();
 
         var rounds =
                 Turns.take(
                         2,
-                        1,
+                        2,
                         Duration.ZERO,
                         () -> 0,
                         side -> Map.of(Figure.RESTING_PERCENT, resting.next()));
 
         assertThat(rounds)
                 .containsExactly(
-                        rounds(Figure.RESTING_PERCENT, 20), rounds(Figure.RESTING_PERCENT, 1));
+                        rounds(Figure.RESTING_PERCENT, 20, 21),
+                        rounds(Figure.RESTING_PERCENT, 1, 2));
     }
 
     @Test
@@ -106,6 +109,21 @@ class CompareTest {
         ledger.next(0);
         ledger.receive(first, 1);
         assertThatIllegalStateException().isThrownBy(ledger::isBalanced);
+    }
+
+    @Test
+    void chartOfTheManualShowsItsData() throws IOException {
+        Path docs = Path.of("..", "..", "docs");
+
+        assertThat(docs.resolve("latency.svg"))
+                .hasContent(new LatencyChart(Files.readString(docs.resolve("latency.csv"))).svg());
+    }
+
+    @Test
+    void chartLeavesOutARateThatWasNotReached() {
+        String data = "header\nA,5,5,10,100\nA,50,49,100,1000\nA,100,60,5000,9000\n";
+
+        assertThat(new LatencyChart(data).svg()).contains("points='136,247 730,153'");
     }
 
     @Test
