@@ -13,10 +13,11 @@ import java.util.function.Consumer;
  * @param acks replicas that must store a record before it is acknowledged; default {@link Acks#ALL}
  * @param compression compression of batches, which runs on the producer's own thread; default none
  * @param batchBytes size at which a batch is sent, in bytes before compression; 1 byte to 64 MiB,
- *     default 64 KiB. A larger record is sent in a batch of its own.
+ *     default 256 KiB. A larger record is sent in a batch of its own.
  * @param linger time that a batch waits for more records before it is sent although it is not full;
  *     default 5 ms. The other batches for its broker then leave with it. While that broker is slow
- *     to answer, batches of several partitions wait for up to 500 ms.
+ *     to answer, batches of several partitions wait for up to a second longer. A full buffer ends
+ *     the linger time.
  * @param maxBufferedBytes maximum size of the records that are not acknowledged yet, in bytes
  *     before compression; at least 1, default 32 MiB
  * @param maxBlock maximum time that {@link Producer#send} waits for the topic's metadata, and then
@@ -67,7 +68,7 @@ public record ProducerSettings(
         return new ProducerSettings(
                 Acks.ALL,
                 Compression.NONE,
-                64 << 10,
+                256 << 10,
                 Duration.ofMillis(5),
                 32 << 20,
                 Duration.ofSeconds(60),

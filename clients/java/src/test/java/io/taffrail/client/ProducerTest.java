@@ -389,6 +389,25 @@ class ProducerTest {
     }
 
     @Test
+    void doesNotLingerWhileTheBufferIsFull() {
+        cluster.createTopic("t", 1);
+        Producer producer =
+                client.newProducer(
+                        QUICK.withMaxBufferedBytes(10_000)
+                                .withLinger(Duration.ofHours(1))
+                                .withMaxBlock(Duration.ofSeconds(10)));
+        List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+
+        for (int n = 0; n < 30; n++) {
+            sent.add(producer.send(ProducerRecord.of("t", new byte[1000])));
+            assertThat(sent.get(n)).isNotCompletedExceptionally();
+        }
+        producer.flush();
+
+        assertThat(sent.get(29).join().offset()).hasValue(29);
+    }
+
+    @Test
     void failsWhatIsNotAcknowledgedInTime() {
         cluster.createTopic("t", 1);
         cluster.broker(0).misdeeds().holdsAnswers = true;

@@ -19,7 +19,7 @@ class SettingsTest {
                         new ProducerSettings(
                                 Acks.ALL,
                                 Compression.NONE,
-                                65_536,
+                                262_144,
                                 Duration.ofMillis(5),
                                 33_554_432,
                                 Duration.ofSeconds(60),

@@ -34,9 +34,10 @@ final class BatchBuilders {
         if (spare != null) {
             return spare;
         }
-        int share = settings.maxBufferedBytes() / Math.max(1, partitionCount.getAsInt());
+        // Open batches are half-grown on average, so each can reach twice its share.
+        long share = 2L * settings.maxBufferedBytes() / Math.max(1, partitionCount.getAsInt());
         int expected = Math.min(lastBytes + lastBytes / 2, settings.batchBytes());
-        return new RecordBatchBuilder(settings.compression(), Math.min(expected, share));
+        return new RecordBatchBuilder(settings.compression(), (int) Math.min(expected, share));
     }
 
     /** Called with a builder whose records will not be sent again. */

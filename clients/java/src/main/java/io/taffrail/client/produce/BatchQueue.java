@@ -177,6 +177,11 @@ final class BatchQueue {
                 : OptionalLong.empty();
     }
 
+    /** Returns how much of the buffer the open batch takes. */
+    synchronized int openBytes() {
+        return open == null ? 0 : open.bufferedBytes();
+    }
+
     synchronized boolean isEmpty() {
         return full.isEmpty() && open == null;
     }

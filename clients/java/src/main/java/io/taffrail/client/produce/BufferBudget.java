@@ -100,6 +100,10 @@ final class BufferBudget {
         return freeBytes.availablePermits() == maxBytes;
     }
 
+    boolean hasRoom(long bytes) {
+        return freeBytes.availablePermits() >= bytes;
+    }
+
     void giveBack(int bytes) {
         freeBytes.release(bytes);
     }

@@ -3,57 +3,98 @@ package io.taffrail.client.produce;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Collections;
+import java.util.ArrayList;
 import java.util.Deque;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
  * Times at which the batches for one broker leave that are not full. They leave together, when the
  * oldest has lingered long enough. While the broker has many of them to answer, the next ones keep
- * growing: more tiny batches would only make it slower. Used only on the producer's thread.
+ * growing: more tiny batches would only make it slower.
+ *
+ * <p>A backlog leaves in portions, the oldest batches first. Most of the producer's buffer then
+ * belongs to batches that still grow, so they become several times as large as if all left at once.
+ * Used only on the producer's thread.
  */
 final class Departures {
     /** Unanswered batches from which others wait. With fewer, the network is the limit. */
     private static final int IN_FLIGHT = 8;
 
+    /** Unanswered portions of a backlog. The broker writes one while it forces another. */
+    private static final int PORTIONS = 4;
+
     /**
-     * Limit of that wait for a partition that has no batch in flight, because the unanswered ones
-     * may all belong to partitions that hang.
+     * Silence of the broker after which partitions that have no batch in flight stop waiting,
+     * because the unanswered ones may all belong to partitions that hang.
      */
-    private static final Duration LONGEST_WAIT = Duration.ofMillis(500);
+    private static final long LONGEST_SILENCE_NANOS = Duration.ofMillis(500).toNanos();
 
     /** Partition whose open batch waits. */
     interface Partition {
         /** Returns when the open batch was started, or empty if it has left as a full one. */
         OptionalLong openSinceNanos();
 
+        int openBytes();
+
         boolean hasUnanswered();
 
         void depart();
     }
 
+    private record Departure(long nanos, int batches) {}
+
+    /** Batches that could leave together. */
+    private record Portion(List<Partition> partitions, long sinceNanos, boolean isFull) {}
+
     private final long lingerNanos;
+    private final LongSupplier windowBytes;
     private final LongSupplier nanoTime;
     private final BiConsumer<Duration, Runnable> later;
-    private final Set<Partition> waiting = new LinkedHashSet<>();
-    private final Deque<Long> unanswered = new ArrayDeque<>(); // when the last batches left
+    private final Map<Partition, Long> waiting = new LinkedHashMap<>(); // with the batch's start
+    private final Deque<Departure> unanswered = new ArrayDeque<>();
+    private long answeredNanos;
+    private OptionalLong hurriedNanos = OptionalLong.empty();
     private OptionalLong scheduledNanos = OptionalLong.empty();
 
-    Departures(Duration linger, LongSupplier nanoTime, BiConsumer<Duration, Runnable> later) {
+    /**
+     * @param windowBytes returns how much of a backlog may be in flight
+     */
+    Departures(
+            Duration linger,
+            LongSupplier windowBytes,
+            LongSupplier nanoTime,
+            BiConsumer<Duration, Runnable> later) {
         this.lingerNanos = linger.toNanos();
+        this.windowBytes = windowBytes;
         this.nanoTime = nanoTime;
         this.later = later;
+        this.answeredNanos = nanoTime.getAsLong();
     }
 
-    /** Lets an open batch leave with the next departure. */
+    /** Lets an open batch leave after those that were added before it. */
     void add(Partition partition, long openSinceNanos) {
-        waiting.add(partition);
-        lookAt(dueNanos(openSinceNanos));
+        Long known = waiting.putIfAbsent(partition, openSinceNanos);
+        if (known != null && known != openSinceNanos) {
+            waiting.remove(partition);
+            waiting.put(partition, openSinceNanos);
+        }
+        lookAt(dueNanos(openSinceNanos, isHeld()));
+    }
+
+    /**
+     * Ends the lingering of the batches that could not grow, because the buffer was full at this
+     * time.
+     */
+    void hurry(long fullNanos) {
+        hurriedNanos = OptionalLong.of(fullNanos);
+        if (!isHeld() || unanswered.size() < PORTIONS) {
+            lookAt(fullNanos);
+        }
     }
 
     /**
@@ -61,11 +102,14 @@ final class Departures {
      * to its departure, so that a partition that hangs does not delay the others.
      */
     void answered(long sentNanos) {
-        boolean held = isHeld();
-        unanswered.removeIf(departedNanos -> departedNanos - sentNanos <= 0);
-        if (held && !isHeld()) {
-            lookAt(nanoTime.getAsLong());
+        if (unanswered.isEmpty() || unanswered.element().nanos() - sentNanos > 0) {
+            return;
         }
+        answeredNanos = nanoTime.getAsLong();
+        if (isHeld()) {
+            lookAt(answeredNanos);
+        }
+        unanswered.removeIf(departure -> departure.nanos() - sentNanos <= 0);
     }
 
     /**
@@ -73,12 +117,17 @@ final class Departures {
      * because {@link BatchPipeline} already limits its batches in flight.
      */
     private boolean isHeld() {
-        return unanswered.size() >= IN_FLIGHT && waiting.size() > 1;
+        int batches = 0;
+        for (Departure departure : unanswered) {
+            batches += departure.batches();
+        }
+        return batches >= IN_FLIGHT && waiting.size() > 1;
     }
 
-    private long dueNanos(long openSinceNanos) {
-        return openSinceNanos
-                + (isHeld() ? Math.max(lingerNanos, LONGEST_WAIT.toNanos()) : lingerNanos);
+    private long dueNanos(long sinceNanos, boolean awaitsAnswer) {
+        boolean hurried = hurriedNanos.isPresent() && hurriedNanos.getAsLong() - sinceNanos >= 0;
+        long silenceNanos = Math.max(0, answeredNanos - sinceNanos) + LONGEST_SILENCE_NANOS;
+        return sinceNanos + Math.max(hurried ? 0 : lingerNanos, awaitsAnswer ? silenceNanos : 0);
     }
 
     private void lookAt(long nanos) {
@@ -94,31 +143,49 @@ final class Departures {
         }
         scheduledNanos = OptionalLong.empty();
         long now = nanoTime.getAsLong();
-        waiting.removeIf(partition -> partition.openSinceNanos().isEmpty());
         boolean held = isHeld();
-        List<Partition> free =
-                waiting.stream().filter(partition -> !held || !partition.hasUnanswered()).toList();
-        OptionalLong longest =
-                free.stream()
-                        .mapToLong(partition -> now - partition.openSinceNanos().orElse(now))
-                        .max();
-        if (longest.isEmpty()) {
-            return;
-        }
-        long due = dueNanos(now - longest.getAsLong());
-        if (due - now > 0) {
-            lookAt(due);
-        } else {
-            depart(free, now);
+        Portion next = nextPortion(held, now);
+        if (held && !isHeld()) {
+            lookAt(now); // the other batches have left as full ones
+        } else if (!next.partitions().isEmpty()) {
+            boolean passes = next.isFull() && unanswered.size() < PORTIONS;
+            long due = dueNanos(next.sinceNanos(), held && !passes);
+            if (due - now > 0) {
+                lookAt(due);
+            } else {
+                depart(next, now);
+            }
         }
     }
 
-    private void depart(List<Partition> leaving, long now) {
-        leaving.forEach(waiting::remove);
-        unanswered.addAll(Collections.nCopies(leaving.size(), now));
-        while (unanswered.size() > IN_FLIGHT) {
+    /** Returns the oldest batches, and forgets those among them that have left. */
+    private Portion nextPortion(boolean held, long now) {
+        List<Partition> partitions = new ArrayList<>();
+        long roomBytes = Math.max(1, windowBytes.getAsLong() / PORTIONS);
+        long ageNanos = 0;
+        for (var all = waiting.keySet().iterator(); all.hasNext() && roomBytes > 0; ) {
+            Partition partition = all.next();
+            OptionalLong since = partition.openSinceNanos();
+            if (since.isEmpty()) {
+                all.remove();
+            } else if (!held || !partition.hasUnanswered()) {
+                partitions.add(partition);
+                roomBytes -= partition.openBytes();
+                ageNanos = Math.max(ageNanos, now - since.getAsLong());
+            }
+        }
+        return new Portion(partitions, now - ageNanos, roomBytes <= 0);
+    }
+
+    private void depart(Portion portion, long now) {
+        portion.partitions().forEach(waiting::remove);
+        unanswered.add(new Departure(now, portion.partitions().size()));
+        if (unanswered.size() > IN_FLIGHT) {
             unanswered.remove();
         }
-        leaving.forEach(Partition::depart);
+        portion.partitions().forEach(Partition::depart);
+        if (portion.isFull()) {
+            lookAt(now);
+        }
     }
 }

@@ -114,6 +114,11 @@ final class PartitionWriter implements Departures.Partition {
     }
 
     @Override
+    public int openBytes() {
+        return queue.openBytes();
+    }
+
+    @Override
     public boolean hasUnanswered() {
         return pipeline.oldestSentNanos().isPresent();
     }

@@ -16,7 +16,6 @@ import io.taffrail.client.connection.StreamCall;
 import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.batch.ProducedBatch;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -87,9 +86,10 @@ final class ProduceStream {
     private int lastSlot;
     private boolean ended;
 
-    ProduceStream(HostPort address, BrokerChannels channels, ProducerTurn turn, Duration linger) {
+    ProduceStream(
+            HostPort address, BrokerChannels channels, ProducerTurn turn, Departures departures) {
         this.turn = turn;
-        this.departures = new Departures(linger, turn::nowNanos, turn::later);
+        this.departures = departures;
         this.address = address;
         this.channels = channels;
         this.call =
@@ -101,6 +101,10 @@ final class ProduceStream {
                         new Metadata(),
                         response -> turn.execute(() -> onResponse(response)),
                         failure -> turn.execute(() -> onEnd(failure)));
+    }
+
+    void hurry(long fullNanos) {
+        departures.hurry(fullNanos);
     }
 
     boolean hasEnded() {

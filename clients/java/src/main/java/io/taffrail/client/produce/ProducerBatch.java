@@ -28,6 +28,7 @@ final class ProducerBatch {
     private RecordBatchBuilder builder; // null once the batch does not need its memory
     private ProducedBatch encoded; // null before encoding
     private Optional<ProducerIdentity> transaction = Optional.empty();
+    private int bufferedBytes;
     private boolean sequenced;
     private boolean maybeStored;
     private int attempts; // with the present sequence
@@ -50,6 +51,7 @@ final class ProducerBatch {
         this.partition = whole.partition;
         this.createdNanos = whole.createdNanos;
         this.deliveries = List.copyOf(deliveries);
+        this.bufferedBytes = deliveries.stream().mapToInt(Delivery::bufferedBytes).sum();
         this.encoded = encoded;
         this.sequenced = whole.sequenced;
         this.attempts = whole.attempts;
@@ -68,6 +70,7 @@ final class ProducerBatch {
     void append(ProducerRecord record, Delivery delivery) {
         builder.append(delivery.timestampMs(), record.key(), record.value(), record.headers());
         deliveries.add(delivery);
+        bufferedBytes += delivery.bufferedBytes();
         if (delivery.deferredNanos().isPresent()) {
             dateNewRecords(delivery.deferredNanos().getAsLong());
         }
@@ -264,11 +267,7 @@ final class ProducerBatch {
         done.complete(Optional.of(new FailedRecords(deliveries.size(), thrown, maybeStored)));
     }
 
-    private int bufferedBytes() {
-        int bytes = 0;
-        for (Delivery delivery : deliveries) {
-            bytes += delivery.bufferedBytes();
-        }
-        return bytes;
+    int bufferedBytes() {
+        return bufferedBytes;
     }
 }

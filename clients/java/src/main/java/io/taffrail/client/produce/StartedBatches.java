@@ -24,12 +24,17 @@ final class StartedBatches {
     void add(PartitionWriter writer) {
         writers.add(writer);
         if (scheduled.compareAndSet(false, true)) {
-            turn.later(linger, this::pumpAll);
+            turn.later(linger, this::onLingered);
         }
     }
 
-    private void pumpAll() {
+    private void onLingered() {
         scheduled.set(false);
+        pumpAll();
+    }
+
+    /** Passes the batches to their streams. Call it on the producer's thread. */
+    void pumpAll() {
         for (PartitionWriter next = writers.poll(); next != null; next = writers.poll()) {
             next.pump();
         }

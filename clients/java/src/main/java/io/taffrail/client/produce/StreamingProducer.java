@@ -62,6 +62,7 @@ public final class StreamingProducer implements Producer {
     private final Optional<Supplier<ProducerIdentity>> transaction;
     private final Map<PartitionRef, PartitionWriter> writers = new ConcurrentHashMap<>();
     private final Map<String, StickyPartition> sticky = new ConcurrentHashMap<>();
+    private final AtomicBoolean hurrying = new AtomicBoolean();
     private final AtomicBoolean warnsOfExit = new AtomicBoolean();
     private volatile TaffrailException fatal;
     private volatile boolean closed; // no more records are accepted
@@ -113,7 +114,7 @@ public final class StreamingProducer implements Producer {
                         connection,
                         outcomes,
                         turn,
-                        new ProduceStreams(connection.channels(), turn, settings.linger()),
+                        new ProduceStreams(connection.channels(), turn, settings),
                         new IdentitySource(connection, turn),
                         builders::giveBack,
                         this::onFenced);
@@ -194,11 +195,20 @@ public final class StreamingProducer implements Producer {
         }
         Optional<TopicInfo> topic =
                 backlog.has(name) ? Optional.empty() : topics.find(name, transaction.isEmpty());
+        if (!budget.hasRoom(bytes) && hurrying.compareAndSet(false, true)) {
+            turn.execute(this::hurry);
+        }
         Optional<TaffrailException> refused = budget.take(bytes, !turn.isCurrent());
         if (refused.isPresent()) {
             throw refused.get();
         }
         return topic;
+    }
+
+    private void hurry() {
+        hurrying.set(false);
+        started.pumpAll();
+        context.streams().hurry();
     }
 
     private CompletableFuture<RecordMetadata> defer(

@@ -22,6 +22,7 @@ class DeparturesTest {
     private final Departures departures =
             new Departures(
                     Duration.ofMillis(5),
+                    () -> 4_000,
                     () -> MILLISECONDS.toNanos(nowMs),
                     (delay, work) ->
                             tasks.add(new Task(nowMs + Math.max(0, delay.toMillis()), work)));
@@ -31,6 +32,7 @@ class DeparturesTest {
         private OptionalLong sinceNanos = OptionalLong.of(MILLISECONDS.toNanos(nowMs));
 
         private boolean unanswered;
+        private int bytes = 1;
 
         Batch(String name) {
             this.name = name;
@@ -39,6 +41,11 @@ class DeparturesTest {
         @Override
         public OptionalLong openSinceNanos() {
             return sinceNanos;
+        }
+
+        @Override
+        public int openBytes() {
+            return bytes;
         }
 
         @Override
@@ -151,5 +158,44 @@ class DeparturesTest {
         runUntil(1_000);
 
         assertThat(departed).containsExactly("c at 25");
+    }
+
+    /** Starts ten portions of ten batches, and lets the first ones leave. */
+    private void startBacklog() {
+        for (int i = 0; i < 100; i++) {
+            startAt(0, "p" + i).bytes = 100;
+        }
+        runUntil(100);
+    }
+
+    @Test
+    void onlyTheOldestBatchesOfABacklogLeaveUntilTheBrokerAnswers() {
+        startBacklog();
+        assertThat(departed).hasSize(40).endsWith("p39 at 5");
+
+        runUntil(400);
+        departures.answered(MILLISECONDS.toNanos(5));
+        runUntil(899);
+
+        assertThat(departed).hasSize(80).endsWith("p79 at 400");
+    }
+
+    @Test
+    void aBacklogPassesPartitionsThatHang() {
+        startBacklog();
+        runUntil(500);
+
+        assertThat(departed).hasSize(100).endsWith("p99 at 500");
+    }
+
+    @Test
+    void aFullBufferEndsTheLingeringOfThePresentBatches() {
+        startAt(0, "a");
+        runUntil(1);
+        departures.hurry(MILLISECONDS.toNanos(1));
+        startAt(2, "b");
+        runUntil(100);
+
+        assertThat(departed).containsExactly("a at 1", "b at 7");
     }
 }
