@@ -61,6 +61,7 @@ public final class StreamingProducer implements Producer {
     private final Runnable onClose;
     private final Optional<Supplier<ProducerIdentity>> transaction;
     private final Map<PartitionRef, PartitionWriter> writers = new ConcurrentHashMap<>();
+    private final Map<String, TopicWriters> writersByTopic = new ConcurrentHashMap<>();
     private final Map<String, StickyPartition> sticky = new ConcurrentHashMap<>();
     private final AtomicBoolean hurrying = new AtomicBoolean();
     private final AtomicBoolean warnsOfExit = new AtomicBoolean();
@@ -250,7 +251,7 @@ public final class StreamingProducer implements Producer {
         if (record.partition().isPresent() && partition >= topic.partitionCount()) {
             return outcomes.refused(topic.topic(), 1, bytes, noSuchPartition(partition, topic));
         }
-        PartitionWriter writer = writer(PartitionRef.of(record.topic(), partition));
+        PartitionWriter writer = writersOf(record.topic()).of(partition);
         Delivery delivery =
                 new Delivery(
                         record.timestampMs().orElseGet(clock::wallMs), bytes, turn, deferredNanos);
@@ -305,8 +306,16 @@ public final class StreamingProducer implements Producer {
     }
 
     private PartitionWriter writer(PartitionRef partition) {
-        PartitionWriter known = writers.get(partition);
-        return known != null ? known : writers.computeIfAbsent(partition, this::newWriter);
+        return writers.computeIfAbsent(partition, this::newWriter);
+    }
+
+    private TopicWriters writersOf(String topic) {
+        TopicWriters known = writersByTopic.get(topic);
+        return known != null
+                ? known
+                : writersByTopic.computeIfAbsent(
+                        topic,
+                        name -> new TopicWriters(number -> writer(PartitionRef.of(name, number))));
     }
 
     private PartitionWriter newWriter(PartitionRef partition) {
