@@ -31,6 +31,9 @@ public final class MemberState {
     /** Partitions with deliveries since {@link #processedAll}, which each poll calls. */
     private final Set<TopicPartition> delivered = new HashSet<>();
 
+    /** False if no partition is revoked, so that a poll need not look at all of them. */
+    private boolean mayHaveRevoked;
+
     private long sessionTimeoutMs;
     private long heardMs;
 
@@ -64,6 +67,7 @@ public final class MemberState {
             List<GrantedPosition> revoked,
             List<GrantedPosition> assigned) {
         List<GrantedPosition> reallyLost = lost.stream().filter(this::lost).toList();
+        mayHaveRevoked = true;
         for (GrantedPosition each : revoked) {
             find(each).filter(holding -> holding.stage() == Stage.OWNED).ifPresent(Holding::revoke);
         }
@@ -150,6 +154,7 @@ public final class MemberState {
     public boolean finishAt(GrantedPosition last) {
         Optional<Holding> holding = find(last).filter(found -> found.stage() != Stage.RELEASED);
         holding.ifPresent(found -> found.finishAt(last));
+        mayHaveRevoked = true;
         return holding.isPresent();
     }
 
@@ -238,7 +243,9 @@ public final class MemberState {
      */
     public List<GrantedPosition> release(long nowMs, Predicate<TopicPartition> may) {
         List<GrantedPosition> released = new ArrayList<>();
-        for (Holding holding : holdings(Stage.REVOKED)) {
+        List<Holding> revoked = mayHaveRevoked ? holdings(Stage.REVOKED) : List.of();
+        mayHaveRevoked = !revoked.isEmpty();
+        for (Holding holding : revoked) {
             if (holding.isFinished() && may.test(holding.next().partition())) {
                 holding.release(nowMs);
                 released.add(holding.processed().orElseThrow());
@@ -259,6 +266,7 @@ public final class MemberState {
                         isReleased.and(
                                 holding -> nowMs - holding.releasedMs() >= sessionTimeoutMs));
         holdings.values().stream().filter(isReleased).forEach(Holding::revoke);
+        mayHaveRevoked = true;
         return holdings.values().stream().map(Holding::next).toList();
     }
 
