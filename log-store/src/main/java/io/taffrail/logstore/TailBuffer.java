@@ -10,9 +10,9 @@ import java.nio.ByteBuffer;
  */
 public final class TailBuffer {
     /** Largest append that is kept. For larger ones, the copy costs more than it saves. */
-    static final int MAX_APPEND_BYTES = 16 << 10;
+    static final int MAX_APPEND_BYTES = 64 << 10;
 
-    private static final int CHUNK_BYTES = 128 << 10;
+    private static final int CHUNK_BYTES = 256 << 10;
 
     // Guarded by this
     private final byte[][] chunks; // null until their first use

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.journal;
 
-import io.taffrail.logstore.files.Checksum;
 import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 
 /**
  * Layout of a block of the journal. A block is one sector, which a disk writes whole or not at all.
@@ -75,6 +75,8 @@ final class Block {
     }
 
     private static int checksum(ByteBuffer buffer, int at) {
-        return Checksum.of(buffer.slice(at + NUMBER, BYTES - NUMBER));
+        CRC32C crc = new CRC32C();
+        crc.update(buffer.slice(at + NUMBER, BYTES - NUMBER));
+        return (int) crc.getValue();
     }
 }
