@@ -179,16 +179,21 @@ public final class ClientMemory {
             return share != null && share.evicted;
         }
 
-        /** Returns an executor for tasks that create responses. See {@link WorkerTurns}. */
-        public Executor inTurns(Executor workers) {
-            return share == null ? workers : task -> share.turns.execute(workers, task);
+        /**
+         * Returns an executor for tasks that create a response of at most {@code limitBytes}. See
+         * {@link WorkerTurns}.
+         */
+        public Executor inTurns(Executor workers, int limitBytes) {
+            return share == null ? workers : task -> share.turns.execute(workers, task, limitBytes);
         }
 
         /**
          * Returns an executor like {@link #inTurns} whose short tasks do not wait for the others.
          */
-        public Executor inTailTurns(Executor workers) {
-            return share == null ? workers : task -> share.tailTurns.execute(workers, task);
+        public Executor inTailTurns(Executor workers, int limitBytes) {
+            return share == null
+                    ? workers
+                    : task -> share.tailTurns.execute(workers, task, limitBytes);
         }
 
         /**

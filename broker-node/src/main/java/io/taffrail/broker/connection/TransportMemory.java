@@ -13,6 +13,7 @@ import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -40,11 +41,14 @@ public final class TransportMemory extends ChannelInboundHandlerAdapter {
         this.unread = new ClientMemory.Holding(share);
     }
 
-    /** Starts to count a connection. Returns its share. */
+    /**
+     * Starts to count a connection. Returns its share.
+     *
+     * @param loop runs tasks on the event loop of the connection
+     */
     public static ClientMemory.Share watch(
-            Channel channel, Http2Connection http2, ClientMemory memory) {
-        ClientMemory.Share share =
-                memory.open(channel.remoteAddress(), channel.eventLoop(), () -> abort(channel));
+            Channel channel, Executor loop, Http2Connection http2, ClientMemory memory) {
+        ClientMemory.Share share = memory.open(channel.remoteAddress(), loop, () -> abort(channel));
         channel.closeFuture().addListener(closed -> share.stopCounting());
         http2.addListener(
                 new Http2ConnectionAdapter() {

@@ -9,64 +9,82 @@ import java.util.concurrent.RejectedExecutionException;
 /**
  * Queue that lets one connection use a few worker threads at a time. A turn ends on the
  * connection's event loop, so workers cannot fill the memory with responses faster than that loop
- * counts them. Thread-safe.
+ * counts them. Tasks with small responses get more turns. Thread-safe.
  */
 final class WorkerTurns {
     private static final int AT_ONCE = Math.max(4, Runtime.getRuntime().availableProcessors());
 
+    /** Sum of the limits of all responses, up to which further tasks may run. */
+    private static final int BYTES_AT_ONCE = 4 << 20;
+
+    private record Task(Executor workers, Runnable work, int limitBytes) {}
+
     private final Executor loop;
-    private final Queue<Runnable> waiting = new ArrayDeque<>(); // guarded by this
+    private final Queue<Task> waiting = new ArrayDeque<>(); // guarded by this
     private int running; // guarded by this
+    private long runningBytes; // guarded by this
 
     WorkerTurns(Executor loop) {
         this.loop = loop;
     }
 
-    void execute(Executor workers, Runnable task) {
-        Runnable start = () -> start(workers, task);
+    /** Runs work whose response has at most {@code limitBytes}. */
+    void execute(Executor workers, Runnable work, int limitBytes) {
+        Task task = new Task(workers, work, limitBytes);
         synchronized (this) {
-            if (running >= AT_ONCE) {
-                waiting.add(start);
+            if (!waiting.isEmpty() || !admit(task)) {
+                waiting.add(task);
                 return;
             }
-            running++;
         }
-        start.run();
+        start(task);
     }
 
-    private void start(Executor workers, Runnable task) {
+    private synchronized boolean admit(Task task) {
+        if (running >= AT_ONCE && runningBytes + task.limitBytes() > BYTES_AT_ONCE) {
+            return false;
+        }
+        running++;
+        runningBytes += task.limitBytes();
+        return true;
+    }
+
+    private void start(Task task) {
         try {
-            workers.execute(
-                    () -> {
-                        try {
-                            task.run();
-                        } finally {
-                            endTurn();
-                        }
-                    });
+            task.workers()
+                    .execute(
+                            () -> {
+                                try {
+                                    task.work().run();
+                                } finally {
+                                    endTurn(task);
+                                }
+                            });
         } catch (RuntimeException | Error e) {
-            endTurn();
+            endTurn(task);
             throw e;
         }
     }
 
-    private void endTurn() {
+    private void endTurn(Task task) {
         try {
-            loop.execute(this::startNext);
+            loop.execute(() -> startAfter(task));
         } catch (RejectedExecutionException e) {
             // The server has stopped, and its calls with it.
         }
     }
 
-    private void startNext() {
-        Runnable next;
+    private void startAfter(Task ended) {
         synchronized (this) {
-            next = waiting.poll();
-            if (next == null) {
-                running--;
-                return;
-            }
+            running--;
+            runningBytes -= ended.limitBytes();
         }
-        next.run();
+        for (Task next = admitNext(); next != null; next = admitNext()) {
+            start(next);
+        }
+    }
+
+    private synchronized Task admitNext() {
+        return !waiting.isEmpty() && admit(waiting.element()) ? waiting.remove() : null;
     }
 }

@@ -80,11 +80,6 @@ record FetchTerms(
                 open.getRouting() != Routing.ROUTING_DIRECT_ONLY);
     }
 
-    /** Returns whether the client can decompress all codecs, so that batches are sent unchanged. */
-    boolean acceptsAll() {
-        return accepted.size() == Compression.values().length;
-    }
-
     private static Set<Compression> accepted(FetchOpen open) {
         if (open.getAcceptCompressionCount() == 0) {
             return EnumSet.allOf(Compression.class);

@@ -10,6 +10,7 @@ import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.stream.ByteBudget;
+import io.taffrail.broker.stream.ReadSize;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.trace.TraceContext;
@@ -215,7 +216,10 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
             return false;
         }
         CompletableFuture<Start> found =
-                Start.find(log, terms.start(), parts.pump().readers(log.queues(), false));
+                Start.find(
+                        log,
+                        terms.start(),
+                        parts.pump().readers(log.queues(), false, ReadSize.UNLIMITED));
         if (found.isDone()) {
             return startAt(found.join());
         }
@@ -277,6 +281,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
                 .deliverWhenDone(
                         this,
                         inMemory,
+                        reads.limitBytes(plan),
                         read.thenApply(
                                 outcome -> {
                                     awaitsDisk = false;
@@ -318,12 +323,21 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
 
     private boolean take(ReadOutcome outcome, ByteBudget.Charge charge) {
         if (outcome instanceof ReadOutcome.Content content) {
+            content.entries().ifPresent(entries -> reads.found(entries.readableBytes()));
             send(content, charge);
             return true;
         }
         charge.release();
         if (outcome instanceof ReadOutcome.Failed failed) {
             return fail(failed.failure());
+        }
+        if (outcome instanceof ReadOutcome.AboveLimit above) {
+            reads.found(above.bytes());
+            return true;
+        }
+        if (outcome instanceof ReadOutcome.NotAccepted) {
+            reads.allowReencoding();
+            return true;
         }
         if (outcome instanceof ReadOutcome.Gap gap) {
             nextOffset = gap.nextOffset();

@@ -59,12 +59,14 @@ final class LogReads {
      * Returns the encoding that leaves entries unchanged, unless the client cannot decompress them.
      *
      * @param fromFile returns whether they may be sent from their file, with unverified bodies
+     * @param reencodes whether to encode entries again. If not, the outcome says that this is
+     *     needed
      */
-    Encoding batches(Set<Compression> accepted, BooleanSupplier fromFile) {
+    Encoding batches(Set<Compression> accepted, BooleanSupplier fromFile, boolean reencodes) {
         return new Encoding() {
             @Override
             public ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
-                return outcome(plan, aborted, accepted, Unpooled.wrappedBuffer(entries));
+                return outcome(plan, aborted, accepted, reencodes, Unpooled.wrappedBuffer(entries));
             }
 
             @Override
@@ -74,7 +76,9 @@ final class LogReads {
                         fromFile.getAsBoolean()
                                 ? lent(plan, aborted, accepted, slice)
                                 : Optional.empty();
-                return lent.isPresent() ? lent.get() : copied(plan, aborted, accepted, slice);
+                return lent.isPresent()
+                        ? lent.get()
+                        : copied(plan, aborted, accepted, reencodes, slice);
             }
         };
     }
@@ -104,12 +108,16 @@ final class LogReads {
 
     @SuppressWarnings("ReferenceEquality") // the outcome has this buffer, or a copy of a part
     private ReadOutcome copied(
-            ReadPlan plan, AbortedRanges aborted, Set<Compression> accepted, LogSlice slice)
+            ReadPlan plan,
+            AbortedRanges aborted,
+            Set<Compression> accepted,
+            boolean reencodes,
+            LogSlice slice)
             throws IOException {
         ByteBuf entries = source.take(slice);
         boolean handedOver = false;
         try {
-            ReadOutcome outcome = outcome(plan, aborted, accepted, entries);
+            ReadOutcome outcome = outcome(plan, aborted, accepted, reencodes, entries);
             handedOver =
                     outcome instanceof ReadOutcome.Content content
                             && content.entries().filter(sent -> sent == entries).isPresent();
@@ -135,7 +143,11 @@ final class LogReads {
      * without the aborted entries.
      */
     private static ReadOutcome outcome(
-            ReadPlan plan, AbortedRanges aborted, Set<Compression> accepted, ByteBuf entries) {
+            ReadPlan plan,
+            AbortedRanges aborted,
+            Set<Compression> accepted,
+            boolean reencodes,
+            ByteBuf entries) {
         ByteBuffer bytes = entries.nioBuffer();
         EntryRun run = EntryRun.measure(bytes, aborted, plan, accepted);
         if (run.abortedBytes() > 0) {
@@ -157,7 +169,10 @@ final class LogReads {
                                     RecordBatchLayout.baseOffset(bytes, 0),
                                     RecordBatchLayout.entryBytes(bytes, 0),
                                     plan.maxMessageBytes()));
-            case NOT_ACCEPTED -> ReencodedRun.of(bytes, aborted, plan, accepted);
+            case NOT_ACCEPTED ->
+                    reencodes
+                            ? ReencodedRun.of(bytes, aborted, plan, accepted)
+                            : new ReadOutcome.NotAccepted();
         };
     }
 }

@@ -17,6 +17,7 @@ import io.taffrail.broker.forward.ForwardOutcome;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ByteBudget;
+import io.taffrail.broker.stream.ReadSize;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamThread;
 import io.taffrail.broker.trace.TraceContext;
@@ -88,7 +89,10 @@ final class ReadCall implements LocalRead.Call {
                         : bounds.asked().getStart();
         this.beganNanos = services.environment().clock().nanoTime();
         this.ofConnection =
-                ClientMemory.OF_CALL.get().get().inTurns(services.environment().readers());
+                ClientMemory.OF_CALL
+                        .get()
+                        .get()
+                        .inTurns(services.environment().readers(), ReadSize.UNLIMITED);
         this.readers = ofConnection;
         this.turns = StreamThread.on(task -> readers.execute(task));
     }

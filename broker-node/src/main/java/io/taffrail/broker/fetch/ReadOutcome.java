@@ -37,6 +37,12 @@ sealed interface ReadOutcome {
     /** There are records, but less than the client's minimum. */
     record TooLittle() implements ReadOutcome {}
 
+    /** The next entry has so many bytes, which need a read with a higher limit. */
+    record AboveLimit(int bytes) implements ReadOutcome {}
+
+    /** The client cannot decompress the next entry, and this read may not encode it again. */
+    record NotAccepted() implements ReadOutcome {}
+
     /** There is no record before {@code nextOffset}. */
     record Gap(long nextOffset) implements ReadOutcome {}
 

@@ -2,6 +2,7 @@
 package io.taffrail.broker.fetch;
 
 import io.taffrail.broker.stream.ByteBudget;
+import io.taffrail.broker.stream.ReadSize;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -16,8 +17,9 @@ final class SlotReads {
     private final FetchParts parts;
     private final FetchTerms terms;
     private final Credit credit;
-    private final ReadableLog.Encoding encoding;
 
+    private final ReadSize size = new ReadSize();
+    private boolean reencodes; // since an entry had a codec that the client lacks
     private boolean atTail;
     private long atTailNanos;
     private Future<?> holding; // null unless a response waits for min_bytes
@@ -27,13 +29,21 @@ final class SlotReads {
         this.parts = parts;
         this.terms = terms;
         this.credit = credit;
+    }
+
+    private ReadableLog.Encoding encoding() {
         LogReads reads = parts.services().reads();
-        this.encoding =
-                terms.decoded()
-                        ? reads.records()
-                        : reads.batches(
-                                terms.accepted(),
-                                () -> terms.clientVerifies() && parts.stream().sendsFiles());
+        return terms.decoded()
+                ? reads.records()
+                : reads.batches(
+                        terms.accepted(),
+                        () -> terms.clientVerifies() && parts.stream().sendsFiles(),
+                        reencodes);
+    }
+
+    /** Lets the next reads encode entries again, which takes a thread and unknown memory. */
+    void allowReencoding() {
+        reencodes = true;
     }
 
     /**
@@ -57,14 +67,30 @@ final class SlotReads {
     boolean isInMemory() {
         return atTail
                 && nanoTime() - atTailNanos < parts.services().limits().tailAge().toNanos()
-                && !terms.decoded()
-                && terms.acceptsAll();
+                && isUnchanged();
+    }
+
+    private boolean isUnchanged() {
+        return !terms.decoded() && !reencodes;
+    }
+
+    /** Returns the maximum size of the result of a read. */
+    int limitBytes(ReadPlan plan) {
+        return isUnchanged() ? size.limitFor(plan.maxBytes()) : ReadSize.UNLIMITED;
+    }
+
+    /** Called with the size of the entries that a read has found. */
+    void found(int bytes) {
+        size.found(bytes);
     }
 
     /** Returns the maximum size of the next response. */
     int wantedBytes() {
         int contentBytes = ReadPlan.maxContentBytes(terms.maxMessageBytes());
         int responseBytes = Math.max(1, Math.min(terms.maxResponseBytes(), contentBytes));
+        if (isUnchanged() && parts.pump().isCrowded()) {
+            responseBytes = Math.min(responseBytes, Math.max(size.modestBytes(), terms.minBytes()));
+        }
         return (int) Math.min(responseBytes, credit.bytes());
     }
 
@@ -90,13 +116,17 @@ final class SlotReads {
     }
 
     ReadOutcome of(ReadPlan plan, ReadableLog.Recent recent) {
-        return encoding.of(recent.entries(), recent.aborted(), plan);
+        return encoding().of(recent.entries(), recent.aborted(), plan);
     }
 
     /** Starts a read on another thread. Releases the charge if the read throws an exception. */
     CompletableFuture<ReadOutcome> read(
             ReadableLog log, ReadPlan plan, boolean inMemory, ByteBudget.Charge charge) {
-        return log.read(plan, encoding, parts.pump().readers(log.queues(), inMemory))
+        int limitBytes = limitBytes(plan);
+        return log.read(
+                        plan,
+                        new LimitedEncoding(encoding(), limitBytes),
+                        parts.pump().readers(log.queues(), inMemory, limitBytes))
                 .whenComplete(
                         (outcome, thrown) -> {
                             if (thrown != null) {

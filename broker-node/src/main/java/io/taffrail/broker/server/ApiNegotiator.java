@@ -16,10 +16,12 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
+import io.taffrail.api.transport.LargeFrames;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.TransportMemory;
 import io.taffrail.broker.stream.FileRegions;
+import io.taffrail.broker.stream.StreamThread;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
@@ -67,7 +69,10 @@ record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
                             .set(
                                     ClientMemory.KEY,
                                     TransportMemory.watch(
-                                            context.channel(), grpc.connection(), memory));
+                                            context.channel(),
+                                            StreamThread.current(context.executor()),
+                                            grpc.connection(),
+                                            memory));
             security.ifPresent(each -> each.onConnection(context.channel(), attributes));
             begun =
                     InternalProtocolNegotiationEvent.withAttributes(
@@ -128,6 +133,7 @@ record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
                                     pipeline,
                                     grpc.encoder(),
                                     InternalProtocolNegotiationEvent.getAttributes(begun)));
+            pipeline.addFirst(LargeFrames.forRequests(grpc));
             continueWith(InternalProtocolNegotiators.serverPlaintext(), pipeline);
         }
 

@@ -12,6 +12,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Executor for short tasks that may hang on a disk, such as appends. A thread runs the tasks that
@@ -25,10 +26,19 @@ public final class BatchingExecutor implements Executor {
     /** Longest time that a task which hangs keeps back the hand-overs of others. */
     private static final Duration PATIENCE = Duration.ofMillis(20);
 
+    private record Read(Runnable task) implements Runnable {
+        @Override
+        public void run() {
+            task.run();
+        }
+    }
+
     private final Executor threads;
     private final ScheduledExecutorService timer;
     private final Clock clock;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> reads = new ConcurrentLinkedQueue<>();
+    private final AtomicInteger taken = new AtomicInteger();
     private final Set<HandOvers> running = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean watched = new AtomicBoolean();
 
@@ -38,21 +48,36 @@ public final class BatchingExecutor implements Executor {
         this.clock = clock;
     }
 
+    /**
+     * Returns an executor for reads. In a {@code BatchingExecutor}, they have a queue of their own,
+     * which takes turns with the other. A stream has only a few reads at a time, so behind hundreds
+     * of appends its reader would fall further and further behind.
+     */
+    static Executor forReads(Executor appenders) {
+        return task -> appenders.execute(new Read(task));
+    }
+
     @Override
     public void execute(Runnable task) {
-        waiting.add(task);
+        (task instanceof Read ? reads : waiting).add(task);
         HandOvers.submit(this::start);
     }
 
     /** Starts a batch for each task, because the task before it may hang. Most find no work. */
     private void start() {
-        if (!waiting.isEmpty()) {
+        if (!waiting.isEmpty() || !reads.isEmpty()) {
             threads.execute(this::runBatch);
         }
     }
 
+    private Runnable poll() {
+        boolean readsFirst = taken.getAndIncrement() % 2 == 0;
+        Runnable next = (readsFirst ? reads : waiting).poll();
+        return next != null ? next : (readsFirst ? waiting : reads).poll();
+    }
+
     private void runBatch() {
-        Runnable first = waiting.poll();
+        Runnable first = poll();
         if (first == null) {
             return;
         }
@@ -70,7 +95,7 @@ public final class BatchingExecutor implements Executor {
         long endNanos = clock.nanoTime() + BATCH.toNanos();
         for (Runnable next = first;
                 next != null;
-                next = clock.nanoTime() - endNanos < 0 ? waiting.poll() : null) {
+                next = clock.nanoTime() - endNanos < 0 ? poll() : null) {
             next.run();
         }
     }

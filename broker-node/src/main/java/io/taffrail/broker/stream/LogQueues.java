@@ -10,7 +10,7 @@ import java.util.concurrent.Executor;
  * Thread-safe.
  */
 public final class LogQueues {
-    private final Executor appenders;
+    private final Executor tailReaders;
     private final Executor writes;
 
     // Both take fewer turns than a connection has, so that its other partitions are still read.
@@ -23,7 +23,7 @@ public final class LogQueues {
      * @param appenders threads for work that normally touches only the page cache
      */
     public LogQueues(Executor appenders) {
-        this.appenders = appenders;
+        this.tailReaders = BatchingExecutor.forReads(appenders);
         this.writes = new DiskQueue(1).on(appenders);
     }
 
@@ -33,8 +33,8 @@ public final class LogQueues {
     }
 
     /** Returns the executor for a connection's reads of entries that were just appended. */
-    Executor tailReads(ClientMemory.Holding connection) {
-        return tailReads.on(connection.inTailTurns(appenders));
+    Executor tailReads(ClientMemory.Holding connection, int limitBytes) {
+        return tailReads.on(connection.inTailTurns(tailReaders, limitBytes));
     }
 
     /** Returns the executor for all other reads. */

@@ -12,28 +12,45 @@ import java.util.function.Consumer;
 /**
  * Turns of a stream's slots to read on other threads. A turn lasts until its result is delivered,
  * which limits the memory of the stream. A read that takes long loses its turn, so that a log that
- * hangs does not stop the other slots. Belongs to the stream's thread.
+ * hangs does not stop the other slots.
+ *
+ * <p>Reads with a small {@link ReadSize} get more turns. On busy processors a change of threads and
+ * back takes milliseconds, so a few small reads at a time are slower than a producer. Belongs to
+ * the stream's thread.
  */
 final class ReadTurns {
     private static final Duration PATIENCE = Duration.ofMillis(250);
 
     private final int atOnce;
+    private final int bytesAtOnce;
     private final ServerStream<?, ?> stream;
     private final Consumer<SlotPump.Slot> wake;
     private final Set<SlotPump.Slot> waiting = new LinkedHashSet<>();
     private final Set<SlotPump.Slot> invited = new HashSet<>(); // may read in their next step
     private final List<Turn> taken = new ArrayList<>();
+    private long takenBytes;
     private boolean watching;
 
-    ReadTurns(int atOnce, ServerStream<?, ?> stream, Consumer<SlotPump.Slot> wake) {
+    /**
+     * @param bytesAtOnce sum of the limits of all reads, below which more than {@code atOnce} may
+     *     start
+     */
+    ReadTurns(
+            int atOnce, int bytesAtOnce, ServerStream<?, ?> stream, Consumer<SlotPump.Slot> wake) {
         this.atOnce = atOnce;
+        this.bytesAtOnce = bytesAtOnce;
         this.stream = stream;
         this.wake = wake;
     }
 
     /** Turn of one read. */
     final class Turn {
+        private final int limitBytes;
         private boolean reading = true;
+
+        private Turn(int limitBytes) {
+            this.limitBytes = limitBytes;
+        }
 
         /** Called when the read has returned, and its result waits for the receiver. */
         void returned() {
@@ -42,7 +59,9 @@ final class ReadTurns {
 
         /** Passes the turn to the slot that has waited longest. */
         void end() {
-            taken.remove(this);
+            if (taken.remove(this)) {
+                takenBytes -= limitBytes;
+            }
             invite();
         }
     }
@@ -57,10 +76,12 @@ final class ReadTurns {
         return false;
     }
 
-    Turn take(SlotPump.Slot slot) {
-        Turn turn = new Turn();
+    Turn take(SlotPump.Slot slot, int limitBytes) {
+        Turn turn = new Turn(limitBytes);
         invited.remove(slot);
         taken.add(turn);
+        takenBytes += limitBytes;
+        invite();
         watch();
         return turn;
     }
@@ -82,7 +103,8 @@ final class ReadTurns {
     }
 
     private boolean hasRoom() {
-        return taken.size() + invited.size() < atOnce;
+        return taken.size() + invited.size() < atOnce
+                || (invited.isEmpty() && takenBytes < bytesAtOnce);
     }
 
     private void invite() {

@@ -42,6 +42,8 @@ public final class SlotPump {
     }
 
     private static final int TAIL_READS_AT_ONCE = 4;
+    private static final int TAIL_BYTES_AT_ONCE = 4 << 20;
+    private static final int OTHER_BYTES_AT_ONCE = 1 << 20;
 
     private record Finished(Slot slot, ReadTurns.Turn turn, ReadResult result) {}
 
@@ -71,8 +73,8 @@ public final class SlotPump {
         this.stream = stream;
         this.readers = readers;
         this.share = share;
-        this.tailReads = new ReadTurns(TAIL_READS_AT_ONCE, stream, turns::add);
-        this.otherReads = new ReadTurns(1, stream, turns::add);
+        this.tailReads = new ReadTurns(TAIL_READS_AT_ONCE, TAIL_BYTES_AT_ONCE, stream, turns::add);
+        this.otherReads = new ReadTurns(1, OTHER_BYTES_AT_ONCE, stream, turns::add);
     }
 
     /** Merges the small responses of a run into one, if the receiver's headers allow that. */
@@ -109,6 +111,11 @@ public final class SlotPump {
                 + tailTurns.size()
                 + tailReads.waitingSlots()
                 + otherReads.waitingSlots();
+    }
+
+    /** Returns whether so many slots wait that their reads should be small. */
+    public boolean isCrowded() {
+        return waitingSlots() > TAIL_READS_AT_ONCE;
     }
 
     /** Gives the slot no more turns. */
@@ -217,16 +224,24 @@ public final class SlotPump {
     /**
      * Runs a read on another thread, and then delivers its result in a turn of the slot. Even a
      * read of the page cache can wait, for a write to the same file.
+     *
+     * @param limitBytes maximum size of the result, from {@link ReadSize}
      */
-    public void read(Slot slot, boolean tail, LogQueues log, Supplier<ReadResult> read) {
-        deliverWhenDone(slot, tail, CompletableFuture.supplyAsync(read, readers(log, tail)));
+    public void read(
+            Slot slot, boolean tail, int limitBytes, LogQueues log, Supplier<ReadResult> read) {
+        deliverWhenDone(
+                slot,
+                tail,
+                limitBytes,
+                CompletableFuture.supplyAsync(read, readers(log, tail, limitBytes)));
     }
 
     /**
      * Takes a turn for a read that has just started, and delivers its result as {@link #read} does.
      */
-    public void deliverWhenDone(Slot slot, boolean tail, CompletableFuture<ReadResult> read) {
-        ReadTurns.Turn turn = (tail ? tailReads : otherReads).take(slot);
+    public void deliverWhenDone(
+            Slot slot, boolean tail, int limitBytes, CompletableFuture<ReadResult> read) {
+        ReadTurns.Turn turn = (tail ? tailReads : otherReads).take(slot, limitBytes);
         stream.whenDone(
                 read,
                 result -> {
@@ -237,8 +252,10 @@ public final class SlotPump {
     }
 
     /** Returns the executor for reads of this stream, at the tail of a log or anywhere in it. */
-    public Executor readers(LogQueues log, boolean tail) {
-        return tail ? log.tailReads(stream.memory()) : log.reads(stream.memory().inTurns(readers));
+    public Executor readers(LogQueues log, boolean tail, int limitBytes) {
+        return tail
+                ? log.tailReads(stream.memory(), limitBytes)
+                : log.reads(stream.memory().inTurns(readers, limitBytes));
     }
 
     // Memory

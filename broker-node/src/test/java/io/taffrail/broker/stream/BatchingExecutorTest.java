@@ -98,4 +98,19 @@ class BatchingExecutorTest {
         Eventually.until("the hand-over of the last task", () -> events.contains("after behind"));
         hang.release();
     }
+
+    @Test
+    void readsTakeTurnsWithTheAppendsThatWait() {
+        timer.shutdown();
+        BatchingExecutor executor = new BatchingExecutor(Runnable::run, timer, standing);
+        Executor reads = BatchingExecutor.forReads(executor);
+
+        HandOvers.together(
+                () -> {
+                    List.of("a", "b", "c").forEach(name -> executor.execute(task(name)));
+                    List.of("x", "y").forEach(name -> reads.execute(task(name)));
+                });
+
+        assertThat(events).startsWith("x", "a", "y", "b", "c");
+    }
 }

@@ -16,6 +16,8 @@ import java.util.Queue;
 import java.util.concurrent.ScheduledExecutorService;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SlotPumpTest {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
@@ -86,6 +88,7 @@ class SlotPumpTest {
     private final class Reader implements SlotPump.Slot {
         private final String name;
         private int count;
+        private int limitBytes = ReadSize.UNLIMITED;
 
         Reader(String name, int count) {
             this.name = name;
@@ -96,7 +99,7 @@ class SlotPumpTest {
         public boolean step() {
             if (count > 0 && pump.mayRead(this, false)) {
                 count--;
-                pump.read(this, false, new LogQueues(reads::add), () -> result(name));
+                pump.read(this, false, limitBytes, new LogQueues(reads::add), () -> result(name));
             }
             return false;
         }
@@ -195,5 +198,27 @@ class SlotPumpTest {
         all.orElseThrow().release();
         runAll();
         assertThat(events).containsExactly("no room", "a");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"65536, 16", "262144, 4", "2147483647, 1"})
+    void startsAsManyReadsAsFitIntoOneMebibyte(int limitBytes, int expected) {
+        for (int i = 0; i < 100; i++) {
+            Reader reader = new Reader("r" + i, 1);
+            reader.limitBytes = limitBytes;
+            pump.enqueue(reader);
+        }
+        pump.run();
+        assertThat(reads).hasSize(expected);
+
+        call.ready = false;
+        runAll();
+        call.ready = true;
+        pump.run();
+        assertThat(events).hasSize(expected);
+        assertThat(reads).hasSize(expected);
+
+        runAll();
+        assertThat(events).hasSize(100);
     }
 }

@@ -9,16 +9,20 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.util.AsciiString;
 
 /**
- * Start of a connection without TLS that allows the server HTTP/2 frames above the usual 16 KiB. A
+ * Start of a connection without TLS that allows the peer HTTP/2 frames above the usual 16 KiB. A
  * broker needs two system calls for each frame that it sends from a file. gRPC has no setting for
  * this size.
  */
-final class LargeFrames implements InternalProtocolNegotiator.ProtocolNegotiator {
+public final class LargeFrames implements InternalProtocolNegotiator.ProtocolNegotiator {
     private static final int FRAME_BYTES = 256 << 10;
+
+    /** Lower limit for clients, because each connection can keep an incomplete frame in memory. */
+    private static final int REQUEST_FRAME_BYTES = 64 << 10;
 
     private final InternalProtocolNegotiator.ProtocolNegotiator plaintext =
             InternalProtocolNegotiators.plaintext();
@@ -32,29 +36,46 @@ final class LargeFrames implements InternalProtocolNegotiator.ProtocolNegotiator
 
     @Override
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
-        return new ChannelInboundHandlerAdapter() {
+        // Most such frames span two reads, and by default Netty would copy both.
+        grpc.setCumulator(ByteToMessageDecoder.COMPOSITE_CUMULATOR);
+        return new Allowance(grpc, FRAME_BYTES) {
             @Override
             public void handlerAdded(ChannelHandlerContext context) {
                 context.pipeline().addAfter(context.name(), null, plaintext.newHandler(grpc));
             }
-
-            /** The server answers after gRPC's first settings, which must come before these. */
-            @Override
-            public void channelRead(ChannelHandlerContext context, Object message) {
-                ChannelHandlerContext http2 = context.pipeline().context(grpc);
-                if (http2 != null) {
-                    var unused =
-                            grpc.encoder()
-                                    .writeSettings(
-                                            http2,
-                                            new Http2Settings().maxFrameSize(FRAME_BYTES),
-                                            http2.newPromise());
-                    http2.flush();
-                }
-                context.fireChannelRead(message);
-                context.pipeline().remove(this);
-            }
         };
+    }
+
+    /** Returns a handler with which a server allows large frames. It must come before gRPC's. */
+    public static ChannelHandler forRequests(GrpcHttp2ConnectionHandler grpc) {
+        return new Allowance(grpc, REQUEST_FRAME_BYTES);
+    }
+
+    /** Handler that sends the setting at the first read, when gRPC has sent its own. */
+    private static class Allowance extends ChannelInboundHandlerAdapter {
+        private final GrpcHttp2ConnectionHandler grpc;
+        private final int frameBytes;
+
+        Allowance(GrpcHttp2ConnectionHandler grpc, int frameBytes) {
+            this.grpc = grpc;
+            this.frameBytes = frameBytes;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            ChannelHandlerContext http2 = context.pipeline().context(grpc);
+            if (http2 != null) {
+                var unused =
+                        grpc.encoder()
+                                .writeSettings(
+                                        http2,
+                                        new Http2Settings().maxFrameSize(frameBytes),
+                                        http2.newPromise());
+                http2.flush();
+            }
+            context.fireChannelRead(message);
+            context.pipeline().remove(this);
+        }
     }
 
     @Override

@@ -61,6 +61,9 @@ final class FeedReads {
         /** The log has no entries at this offset yet. */
         record Nothing() implements Outcome {}
 
+        /** The next entry has so many bytes, which need a read with a higher limit. */
+        record AboveLimit(int bytes) implements Outcome {}
+
         /** The read threw an exception, because of a bug or missing memory. */
         record Broken(Throwable thrown) implements Outcome {}
 
@@ -89,14 +92,19 @@ final class FeedReads {
     /**
      * Reads a run.
      *
+     * @param limitBytes size that not even a single entry may exceed
      * @param fromFile whether it may be sent from its file
      */
     Outcome read(
-            ReplicaSubscription subscription, long fromOffset, int maxBytes, boolean fromFile) {
+            ReplicaSubscription subscription,
+            long fromOffset,
+            int maxBytes,
+            int limitBytes,
+            boolean fromFile) {
         try {
             for (int attempt = 1; ; attempt++) {
                 try {
-                    return readOnce(subscription, fromOffset, maxBytes, fromFile);
+                    return readOnce(subscription, fromOffset, maxBytes, limitBytes, fromFile);
                 } catch (SliceRevokedException e) {
                     if (attempt == MAX_ATTEMPTS) {
                         throw e;
@@ -120,7 +128,11 @@ final class FeedReads {
     }
 
     private Outcome readOnce(
-            ReplicaSubscription subscription, long fromOffset, int maxBytes, boolean fromFile)
+            ReplicaSubscription subscription,
+            long fromOffset,
+            int maxBytes,
+            int limitBytes,
+            boolean fromFile)
             throws IOException {
         LogReadResult result = subscription.read(fromOffset, maxBytes);
         if (result instanceof LogReadResult.OutOfRange range) {
@@ -134,6 +146,10 @@ final class FeedReads {
         if (slice.bytes() == 0) {
             slice.close();
             return new Outcome.Nothing();
+        }
+        if (slice.bytes() > limitBytes) {
+            slice.close();
+            return new Outcome.AboveLimit(slice.bytes());
         }
         long nextOffset = slice.nextOffset();
         OptionalInt epochBefore = subscription.epochBefore(fromOffset);

@@ -19,6 +19,7 @@ import io.taffrail.broker.replication.ReplicationSources.Lookup;
 import io.taffrail.broker.replication.stream.FeedReads.Outcome;
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.stream.ReadSize;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamResponse;
@@ -51,6 +52,7 @@ final class FeedSlot implements SlotPump.Slot {
     private final FollowerOpen followerOpen;
     private final ByteBudget.Share held;
     private final boolean checksDigests;
+    private final ReadSize size = new ReadSize();
     private final AtomicBoolean woken = new AtomicBoolean();
 
     private ReplicaSubscription source; // null until the leader accepted
@@ -269,14 +271,26 @@ final class FeedSlot implements SlotPump.Slot {
             }
         } else if (share > 0) {
             reading = true;
-            feed.pump().read(this, inMemory, queues, () -> new Finished(share, read(share)));
+            int limitBytes = size.limitFor(share);
+            feed.pump()
+                    .read(
+                            this,
+                            inMemory,
+                            limitBytes,
+                            queues,
+                            () -> new Finished(share, read(share, limitBytes)));
         }
     }
 
-    private Outcome read(int maxBytes) {
+    private Outcome read(int maxBytes, int limitBytes) {
         return feed.services()
                 .reads()
-                .read(source, nextOffset, maxBytes, checksDigests && feed.stream().sendsFiles());
+                .read(
+                        source,
+                        nextOffset,
+                        maxBytes,
+                        limitBytes,
+                        checksDigests && feed.stream().sendsFiles());
     }
 
     private final class Finished implements SlotPump.ReadResult {
@@ -314,10 +328,15 @@ final class FeedSlot implements SlotPump.Slot {
     private boolean take(int share, Outcome outcome) {
         if (outcome instanceof Outcome.Run run) {
             feed.credit().settle(share, run.entries().readableBytes());
+            size.found(run.entries().readableBytes());
             send(run);
             return true;
         }
         feed.credit().settle(share, 0);
+        if (outcome instanceof Outcome.AboveLimit above) {
+            size.found(above.bytes());
+            return true;
+        }
         if (outcome instanceof Outcome.Failed failed) {
             end(failed.why());
         } else if (outcome instanceof Outcome.Broken broken) {

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.fetch;
+
+import io.taffrail.logstore.LogSlice;
+import io.taffrail.logstore.transaction.AbortedRanges;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** Encoding that leaves a slice above a limit unread. Thread-safe. */
+record LimitedEncoding(ReadableLog.Encoding encoding, int limitBytes)
+        implements ReadableLog.Encoding {
+    @Override
+    public ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
+        return encoding.of(entries, aborted, plan);
+    }
+
+    @Override
+    public ReadOutcome of(LogSlice slice, AbortedRanges aborted, ReadPlan plan) throws IOException {
+        if (slice.bytes() <= limitBytes) {
+            return encoding.of(slice, aborted, plan);
+        }
+        slice.close();
+        return new ReadOutcome.AboveLimit(slice.bytes());
+    }
+}
