@@ -139,7 +139,7 @@ final class KafkaDriver implements Client {
         load.tuning()
                 .ifPresent(
                         tuning -> {
-                            all.put("batch.size", tuning.batchBytes());
+                            all.put("batch.size", tuning.kafkaBatchBytes());
                             all.put("linger.ms", tuning.lingerMs());
                             all.put("compression.type", tuning.zstd() ? "zstd" : "none");
                             all.put("buffer.memory", (long) tuning.bufferBytes());

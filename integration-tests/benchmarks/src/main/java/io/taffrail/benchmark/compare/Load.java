@@ -18,18 +18,22 @@ record Load(int recordBytes, int partitions, boolean fsync, Optional<Tuning> tun
     /**
      * Settings that the clients of both products get.
      *
-     * @param bufferBytes memory of a producer. Kafka's takes {@code batchBytes} of it for each open
-     *     batch, so it needs room for several batches of each partition
+     * @param kafkaBatchBytes batch size of Kafka's producer. It takes that much of its memory for
+     *     each open batch, and needs room for two batches of each partition
+     * @param bufferBytes memory of a producer
      */
-    record Tuning(int batchBytes, int lingerMs, int bufferBytes, boolean zstd) {}
+    record Tuning(
+            int batchBytes, int kafkaBatchBytes, int lingerMs, int bufferBytes, boolean zstd) {}
 
     static final Load BULK = plain(1000, 256 << 10, 5, false);
     static final Load SMALL_BATCHES = plain(1000, 16 << 10, 5, false);
     static final Load SMALL_RECORDS = plain(100, 256 << 10, 5, false);
     static final Load COMPRESSED = plain(1000, 256 << 10, 5, true);
     static final Load PROMPT = plain(1000, 16 << 10, 0, false).withFsync();
-    static final Load TUNED_100 = tuned(100, new Tuning(256 << 10, 100, 64 << 20, false));
-    static final Load TUNED_1000 = tuned(1_000, new Tuning(64 << 10, 400, 128 << 20, false));
+    static final Load TUNED_100 =
+            tuned(100, new Tuning(256 << 10, 256 << 10, 100, 64 << 20, false));
+    static final Load TUNED_1000 =
+            tuned(1_000, new Tuning(256 << 10, 64 << 10, 400, 128 << 20, false));
 
     private static final int VALUES_BYTES = 512 << 10;
 
@@ -39,7 +43,7 @@ record Load(int recordBytes, int partitions, boolean fsync, Optional<Tuning> tun
                 recordBytes,
                 1,
                 false,
-                Optional.of(new Tuning(batchBytes, lingerMs, 32 << 20, zstd)));
+                Optional.of(new Tuning(batchBytes, batchBytes, lingerMs, 32 << 20, zstd)));
     }
 
     static Load defaults(int partitions) {
