@@ -16,7 +16,6 @@ import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,8 +26,6 @@ import java.util.function.BiConsumer;
  * thread.
  */
 final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
-    private static final long READ_PATIENCE_NANOS = Duration.ofMillis(1_500).toNanos();
-
     private final int number;
     private final FetchOpen open;
     private final FetchParts parts;
@@ -168,7 +165,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
 
     @Override
     public boolean isStalled(long nowNanos) {
-        return awaitsDisk && nowNanos - readBeganNanos > READ_PATIENCE_NANOS;
+        return awaitsDisk && nowNanos - readBeganNanos > NearbyReplicas.DISK_PATIENCE_NANOS;
     }
 
     @Override

@@ -156,7 +156,6 @@ final class LocalRead {
 
     /** Reads until the response is full or the log has no more records. */
     private void gather() {
-
         long bytesLeft = call.reserve() - responseBytes;
         int recordsLeft = bounds.maxRecords() - response.getRecordsCount();
         if (bytesLeft <= 0

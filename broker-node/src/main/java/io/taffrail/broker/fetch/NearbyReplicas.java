@@ -3,6 +3,7 @@ package io.taffrail.broker.fetch;
 
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.broker.partition.ServingFollowers;
+import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -10,10 +11,15 @@ import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Search for a replica that is nearer to this broker than the leader (P29). Thread-safe. */
 final class NearbyReplicas {
+    /** Time that a reader waits for the disk of this broker's follower. */
+    static final long DISK_PATIENCE_NANOS = Duration.ofMillis(1_500).toNanos();
+
     private static final Duration AVOIDED_FOR = Duration.ofSeconds(30);
 
     /** Other broker in this broker's rack. */
@@ -21,6 +27,7 @@ final class NearbyReplicas {
 
     private final FetchEnvironment environment;
     private final Map<Integer, Long> silentNanos = new ConcurrentHashMap<>(); // by broker id
+    private final Set<LogQueues> stalled = ConcurrentHashMap.newKeySet();
 
     NearbyReplicas(FetchEnvironment environment) {
         this.environment = environment;
@@ -31,7 +38,14 @@ final class NearbyReplicas {
      * client may get its errors or the results of its look-ups (P28).
      */
     Optional<ReadableLog> own(TopicPartition partition, int leaderEpoch, Isolation isolation) {
-        return LocalLog.ofFollower(environment.partitions(), partition, leaderEpoch, isolation);
+        return LocalLog.ofFollower(environment.partitions(), partition, leaderEpoch, isolation)
+                .filter(log -> !stalled.contains(log.queues()));
+    }
+
+    /** Keeps new readers away from this broker's follower until a read that hangs has returned. */
+    void avoidUntil(ReadableLog own, CompletableFuture<Void> returned) {
+        stalled.add(own.queues());
+        var unused = returned.thenRun(() -> stalled.remove(own.queues()));
     }
 
     /**

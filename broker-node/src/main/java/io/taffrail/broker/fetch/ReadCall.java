@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * Read call of a client. Chooses the replica (P29), and answers once. Its tasks run on the readers,
  * one at a time.
  */
-final class ReadCall implements LocalRead.Call {
+final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(ReadCall.class);
 
     /**
@@ -64,11 +64,12 @@ final class ReadCall implements LocalRead.Call {
     private final StreamThread turns;
     private final Executor ofConnection;
 
-    private volatile Executor readers; // through the queue of the log, once it is found
+    private volatile Executor readers; // through the queue of the log, if this broker leads
     private TopicPartition partition; // null until it is found
     private Optional<Elsewhere> leader = Optional.empty(); // empty if this broker leads
     private StartPosition start; // exact once a broker has found it
     private Optional<LocalRead> here = Optional.empty();
+    private Optional<FollowerRead> atFollower = Optional.empty();
     private CompletableFuture<?> elsewhere = new CompletableFuture<>();
     private Duration maxWait = Duration.ZERO;
     private boolean over;
@@ -88,12 +89,11 @@ final class ReadCall implements LocalRead.Call {
                         ? StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST).build()
                         : bounds.asked().getStart();
         this.beganNanos = services.environment().clock().nanoTime();
-        this.ofConnection =
-                ClientMemory.OF_CALL
-                        .get()
-                        .get()
-                        .inTurns(services.environment().readers(), ReadSize.UNLIMITED);
-        this.readers = ofConnection;
+        ClientMemory.Holding connection = ClientMemory.OF_CALL.get().get();
+        Executor threads = services.environment().readers();
+        this.ofConnection = connection.inTurns(threads, ReadSize.UNLIMITED);
+        // Forwarding must not wait for the connection's reads of a disk that hangs.
+        this.readers = connection.inTailTurns(threads, ReadSize.UNLIMITED);
         this.turns = StreamThread.on(task -> readers.execute(task));
     }
 
@@ -133,6 +133,7 @@ final class ReadCall implements LocalRead.Call {
 
     private void closed() {
         release();
+        atFollower.ifPresent(FollowerRead::close);
         charge.ifPresent(ByteBudget.Charge::release);
         charge = Optional.empty();
     }
@@ -153,7 +154,7 @@ final class ReadCall implements LocalRead.Call {
                     try {
                         task.run();
                     } catch (Throwable e) {
-                        fail(StreamFailure.of(e, "a Read call", LOG));
+                        fail(e);
                     }
                 });
     }
@@ -184,25 +185,33 @@ final class ReadCall implements LocalRead.Call {
                         .forwarding()
                         .findStart(start, bounds.asked().getIsolation(), TIME_TO_FIND_START, there);
         elsewhere = asked;
-        var unused = asked.thenAccept(outcome -> onStart(outcome, there));
+        var unused = asked.thenAccept(outcome -> later(() -> onStart(outcome, there)));
     }
 
-    /** Runs outside of a turn, so that the next one is in the queue of the log. */
     private void onStart(ForwardOutcome<FetchResponse> outcome, Elsewhere there) {
         if (!(outcome instanceof ForwardOutcome.Answered<FetchResponse> answered)) {
-            later(() -> readAtLeader(there));
+            readAtLeader(there);
             return;
         }
         FetchResponse state = answered.answer();
-        Optional<ReadableLog> own = ownLog(there, state.getOpened().getLeaderEpoch());
-        own.ifPresent(log -> readers = log.queues().reads(ofConnection));
-        later(
-                () -> {
-                    start = StartPosition.newBuilder().setPosition(state.getNext()).build();
-                    own.ifPresentOrElse(
-                            log -> readOf(log).beginAtFollower(state, waitLeft()),
-                            () -> readAtLeader(there));
-                });
+        start = StartPosition.newBuilder().setPosition(state.getNext()).build();
+        partition = there.partition();
+        atFollower =
+                ownLog(there, state.getOpened().getLeaderEpoch())
+                        .map(log -> new FollowerRead(services, bounds, log, ofConnection, this));
+        atFollower.ifPresentOrElse(
+                read -> read.begin(state, waitLeft()), () -> readAtLeader(there));
+    }
+
+    /** Lets the leader answer instead of the follower (P28). */
+    @Override
+    public void onFollowerFailure() {
+        later(() -> readAtLeader(leader.orElseThrow()));
+    }
+
+    @Override
+    public void onException(Throwable thrown) {
+        later(() -> fail(thrown));
     }
 
     /** Returns the rest of the time to wait, in whole milliseconds. */
@@ -220,7 +229,6 @@ final class ReadCall implements LocalRead.Call {
             fail(there.notLeader());
             return;
         }
-        readers = ofConnection;
         forward(
                 request(waitLeft()).setAllowFollower(false),
                 TIME_TO_ANSWER,
@@ -292,7 +300,8 @@ final class ReadCall implements LocalRead.Call {
     }
 
     private void passOn(ReadResponse answer) {
-        answer(answer, answer.getSerializedSize());
+        releaseAllBut(answer.getSerializedSize());
+        answer(answer);
     }
 
     // Here
@@ -313,6 +322,12 @@ final class ReadCall implements LocalRead.Call {
 
     @Override
     public void onRecords(ReadResponse response, long recordBytes) {
+        releaseAllBut((int) recordBytes);
+        send(response, recordBytes);
+    }
+
+    @Override
+    public void send(ReadResponse response, long recordBytes) {
         if (response.getRecordsCount() > 0) {
             services.environment()
                     .traces()
@@ -324,22 +339,28 @@ final class ReadCall implements LocalRead.Call {
                             response.getRecordsCount(),
                             recordBytes);
         }
-        answer(response, (int) recordBytes);
+        answer(response);
     }
 
-    /** Lets the leader answer instead of a follower that has failed (P28). */
     @Override
     public void onFailure(LogFailure failure) {
-        leader.ifPresentOrElse(this::readAtLeader, () -> fail(failure));
+        fail(failure);
     }
 
     // The end
 
-    private void answer(ReadResponse response, int bytes) {
-        charge.ifPresent(held -> held.resize(bytes));
+    private void releaseAllBut(int responseBytes) {
+        charge.ifPresent(held -> held.resize(responseBytes));
         release();
+    }
+
+    private void answer(ReadResponse response) {
         observer.onNext(response);
         observer.onCompleted();
+    }
+
+    private void fail(Throwable thrown) {
+        fail(StreamFailure.of(thrown, "a Read call", LOG));
     }
 
     private void fail(LogFailure failure) {

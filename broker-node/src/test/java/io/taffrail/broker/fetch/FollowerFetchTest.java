@@ -22,6 +22,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -173,6 +174,36 @@ class FollowerFetchTest {
         } finally {
             disk.complete(null);
         }
+    }
+
+    @Test
+    void readsAvoidAFollowerWhileItsDiskHangs() {
+        CompletableFuture<Void> disk = new CompletableFuture<>();
+        AtomicInteger diskReads = new AtomicInteger();
+        ReadRequest request = ReadRequest.newBuilder().setTopic("a").build();
+        write("one");
+        follower.afterEachRead(
+                () -> {
+                    diskReads.incrementAndGet();
+                    disk.join();
+                });
+        try {
+            assertThat(here.blocking().read(request).getRecordsCount()).isOne();
+            FetchFixture.await(
+                    "a read hangs",
+                    () ->
+                            here.blocking().read(request).getRecordsCount() == 1
+                                    && diskReads.get() > 0);
+            assertThat(diskReads).hasValue(1);
+        } finally {
+            disk.complete(null);
+        }
+
+        FetchFixture.await(
+                "the follower serves again",
+                () ->
+                        here.blocking().read(request).getRecordsCount() == 1
+                                && follower.traffic().servedBytes() > 0);
     }
 
     @Test
