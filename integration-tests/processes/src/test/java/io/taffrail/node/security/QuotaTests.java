@@ -20,6 +20,7 @@ import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerSettings;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.AccessChange;
@@ -70,7 +71,10 @@ public abstract class QuotaTests {
 
     @Test
     void delaysAProducerWithoutLosingOrReorderingRecords() throws Exception {
-        Producer producer = node.client(limited("writer", 10 * RECORD_BYTES, 0, 0)).newProducer();
+        // One record in each request, because the last request is free.
+        ProducerSettings settings = ProducerSettings.defaults().withBatchBytes(RECORD_BYTES);
+        Producer producer =
+                node.client(limited("writer", 10 * RECORD_BYTES, 0, 0)).newProducer(settings);
         Stopwatch time = Stopwatch.createStarted();
 
         var sent =
