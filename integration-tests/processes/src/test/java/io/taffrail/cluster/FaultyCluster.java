@@ -56,10 +56,7 @@ final class FaultyCluster implements AutoCloseable {
 
     private static ClusterOptions options() {
         return ClusterOptions.combined(3)
-                .with(
-                        "disk.reserve.bytes=30000000",
-                        "topic.segment.bytes=4000000",
-                        "rack=zone-{id}");
+                .with("disk.reserve.bytes=30000000", "topic.segment.bytes=4000000", Workload.RACKS);
     }
 
     private static FaultyCluster start(Path folder, ClusterOptions options, Duration interval)
@@ -123,7 +120,7 @@ final class FaultyCluster implements AutoCloseable {
      * clients continue.
      */
     void survive(NewTopic topic, Fault fault) throws Exception {
-        try (Workload workload = begin(topic).withGroup()) {
+        try (Workload workload = begin(topic).withGroup().withReaderInRack(ON_SMALL_DISK)) {
             workload.awaitProgress();
             fault.strike(new Stage(processes, observer, workload));
             requireSound(workload);

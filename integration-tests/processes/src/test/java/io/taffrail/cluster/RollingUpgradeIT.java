@@ -115,12 +115,14 @@ class RollingUpgradeIT {
     }
 
     private ClusterProcesses startReleased(ClusterOptions options) throws IOException {
-        return ClusterProcesses.start(folder, options, node -> node.use(released));
+        return ClusterProcesses.start(
+                folder, options.with(Workload.RACKS), node -> node.use(released));
     }
 
     private Workload work(ClusterProcesses cluster, Credentials client) {
         Workload workload =
-                Workload.begin(cluster, FaultyCluster.topic("orders", NODES, 0), client);
+                Workload.begin(cluster, FaultyCluster.topic("orders", NODES, 0), client)
+                        .withReaderInRack(0);
         if (release.hasTransactions()) {
             workload = workload.withTransactions(FaultyCluster.topic("invoices", NODES, 0));
         }

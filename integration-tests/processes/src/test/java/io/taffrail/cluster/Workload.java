@@ -32,6 +32,9 @@ import java.util.function.IntFunction;
  * starts before a fault, continues during it, and is checked at the end.
  */
 final class Workload implements AutoCloseable {
+    /** Setting of nodes that {@link #withReaderInRack} needs. */
+    static final String RACKS = "rack=zone-{id}";
+
     private static final int PRODUCERS = 3;
     private static final Duration MANY = Duration.ofMillis(4);
     private static final Duration TO_GO_ON = Duration.ofSeconds(60);
@@ -40,7 +43,9 @@ final class Workload implements AutoCloseable {
     private final IntFunction<Path> data;
     private final TopicDescription topic;
     private final History history = new History();
+    private final ClientSettings settings;
     private final TaffrailClient client;
+    private final List<TaffrailClient> clientsInRacks = new ArrayList<>();
     private final List<NumberedLoad> loads = new ArrayList<>();
     private final List<SteadyReader> readers = new ArrayList<>();
     private final List<GroupReader> members = new ArrayList<>();
@@ -53,6 +58,7 @@ final class Workload implements AutoCloseable {
             ClientSettings settings,
             ProducerSettings producers) {
         this.data = data;
+        this.settings = settings;
         this.client = TaffrailClient.connect(settings);
         this.topic = TaffrailClient.await(client.admin().createTopic(newTopic));
         for (int i = 0; i < PRODUCERS; i++) {
@@ -111,6 +117,15 @@ final class Workload implements AutoCloseable {
         members.add(new GroupReader(client, name(), "staying", history, Long.MAX_VALUE));
         members.add(new GroupReader(client, name(), "returning", history, 100));
         members.forEach(GroupReader::start);
+        return this;
+    }
+
+    /** Starts a reader that reads the followers on a node. All others read at the leaders. */
+    Workload withReaderInRack(int node) {
+        String rack = "zone-" + node;
+        TaffrailClient near = TaffrailClient.connect(settings.withRack(rack));
+        clientsInRacks.add(near);
+        readers.add(new SteadyReader(near, name(), partitions(), rack, history, 500, Set.of()));
         return this;
     }
 
@@ -231,6 +246,7 @@ final class Workload implements AutoCloseable {
     public void close() {
         loads.forEach(NumberedLoad::close);
         readers.forEach(SteadyReader::close);
+        clientsInRacks.forEach(TaffrailClient::close);
         try (client) {
             writers.forEach(TransactionLoad::close);
             members.forEach(GroupReader::close);
