@@ -46,7 +46,10 @@ export class Channel {
     /** Shared by all channels. The first response keeps the later calls in its cluster. */
     private readonly metadata: grpc.Metadata,
   ) {
-    watchSockets(credentials, (socket) => this.#sockets.push(socket));
+    watchSockets(credentials, (socket) => {
+      if (this.#cancelled) throw this.#cancelled; // grpc-js then closes it, and begins no handshake
+      this.#sockets.push(socket);
+    });
     this.#client = new grpc.Client(`dns:///${address}`, credentials, OPTIONS);
   }
 
