@@ -13,11 +13,8 @@ import java.util.List;
 record DamageCases(Run run) {
     @Case
     void aMemberGetsADamagedRecordFromAnotherReplica() throws Exception {
-        run.judge().create(run.name(), 1);
         // Another broker would read its own replica, and not meet the damage.
-        Client client =
-                run.connectTo(
-                        run.stage().cluster().node(partition().getLeaderId()).api().toString());
+        Client client = run.beginAtLeader();
         List<JsonNode> written = writeAndDamageTheSecond();
         Member member = client.join();
         member.awaitDone(written.size());

@@ -70,7 +70,8 @@ record ProducerCases(Run run) {
     @Case
     void aFullBufferBlocksTheSender() throws Exception {
         List<String> values = Run.numbered("x".repeat(1_000), 400);
-        Client client = run.begin(1, "batchBytes", 8_192, "bufferBytes", 65_536);
+        // A move to the leader would wait for an answer, and not send the rest of the buffer.
+        Client client = run.beginAtLeader("batchBytes", 8_192, "bufferBytes", 65_536);
         client.send(Client.texts(List.of("first")));
         run.together(run.stage()::holdAnswers);
 

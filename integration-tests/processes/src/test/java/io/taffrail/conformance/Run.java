@@ -56,6 +56,13 @@ final class Run {
         return connect(options);
     }
 
+    /** Creates the run's topic with one partition, and connects a client to its leader. */
+    Client beginAtLeader(Object... options) throws Exception {
+        judge().create(name(), 1);
+        int leader = judge().describe(name()).getPartitions(0).getLeaderId();
+        return connectTo(stage().cluster().node(leader).api().toString(), options);
+    }
+
     Client connect(Object... options) {
         return connectTo(stage().cluster().bootstrap(), options);
     }
