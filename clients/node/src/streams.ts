@@ -51,7 +51,7 @@ export class Streams {
   /** Lets the process end while the producer is idle. A pending handshake or write would prevent that. */
   setIdle(isIdle: boolean): void {
     for (const stream of this.#running.values()) {
-      if (isIdle && stream.send && stream.link.isProven) stream.channel?.unref();
+      if (isIdle && stream.send && stream.link.works) stream.channel?.unref();
       if (isIdle && !stream.link.works) {
         stream.grace ??= setTimeout(
           () => stream.channel?.cancel("the broker does not answer"),
@@ -110,6 +110,7 @@ export class Streams {
         ATTEMPT_MS,
       );
       this.outbox.identify({ producerId: answer.producerId, producerEpoch: answer.producerEpoch });
+      stream.link.onResponse(now()); // the leaders may get all further requests
     }
     await this.#produce(stream, channel);
   }

@@ -8,6 +8,8 @@ import { test } from "node:test";
 import { credentials, Metadata } from "@grpc/grpc-js";
 import { AdminService } from "taffrail/v1/admin_service_pb";
 import { Channel } from "../build/channel.js";
+import { OPENING_MS, Routes } from "../build/routes.js";
+import { Streams } from "../build/streams.js";
 
 test("a connection that succeeds after the end of its channel is closed unused", async (t) => {
   const server = createServer();
@@ -25,4 +27,37 @@ test("a connection that succeeds after the end of its channel is closed unused",
   t.after(() => socket.destroy());
 
   assert.deepEqual(await Promise.race([once(socket, "end"), once(socket, "data")]), []);
+});
+
+test("a home stream has time to return, although a leader has taken the records", (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const [routes, cancel] = [new Routes(), t.mock.fn()];
+  const connecting = {
+    headers: new Metadata(),
+    stream: () => ({ send() {}, ended: new Promise(() => {}) }),
+    cancel,
+    unref: cancel,
+  };
+  const outbox = { routes, active: new Set(["writer"]) };
+  const streams = new Streams({ use: (work) => work(connecting) }, outbox, undefined, () => {});
+  Object.assign(routes.home, { isSilent: true, unsent: [{ slot: 1 }] });
+  streams.flush();
+
+  streams.setIdle(true);
+  assert.equal(cancel.mock.callCount(), 0);
+  t.mock.timers.tick(OPENING_MS);
+  assert.equal(cancel.mock.callCount(), 1);
+});
+
+test("a home stream that has only fetched an epoch is not silent", async () => {
+  const routes = new Routes();
+  const channel = { unary: async () => ({}), stream: () => ({ ended: new Promise(() => {}) }) };
+  const outbox = { routes, active: new Set(["writer"]), needsEpoch: true, identify() {} };
+  routes.home.isSilent = true;
+
+  await new Promise((opened) =>
+    new Streams({ use: (work) => work(channel) }, outbox, undefined, opened).flush(),
+  );
+
+  assert.ok(routes.home.works);
 });
