@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * Checkpoints of one log, which tell the next opening what was durable and committed (P17). A log
- * in use stores this in place. A log that has become quiet is put to rest, and then needs nothing
+ * in use stores its progress. A log that has become quiet is put to rest, and then needs nothing
  * until {@link LogListener#changed}.
  *
  * <p>For one thread at a time. Methods block, but not for a file descriptor, because perhaps only
@@ -71,26 +71,12 @@ public final class LogCheckpoints {
     }
 
     /**
-     * Stores durably how far the log is forced and committed, with one fsync of {@code
-     * fsynced-end}. A higher recovery point would save nothing, because recovery reads the whole
-     * active segment.
+     * Stores durably how far the log is forced and committed, unless that is stored already.
+     * Forcing {@code fsynced-end} would be cheaper, but records that are lost together with that
+     * file would go unnoticed.
      */
     public void store() throws IOException {
-        if (claims.storedRecoveryPoint() < segments.active().baseOffset()) {
-            // The round after the roll is still due, or had no room for its checkpoint.
-            guard.exclusivelyInUpkeep(
-                    () -> claims.raiseRecoveryPoint(groupCommit.durableEndOffset()));
-            return;
-        }
-        guard.changingInUpkeep(
-                () -> {
-                    atRest = false;
-                    long forcedEndOffset = groupCommit.durableEndOffset();
-                    claims.noteFsyncedEnd(forcedEndOffset);
-                    claims.noteHighWatermark(forcedEndOffset);
-                    claims.forceNotes();
-                    return null;
-                });
+        guard.exclusivelyInUpkeep(() -> claims.raiseRecoveryPoint(groupCommit.durableEndOffset()));
     }
 
     /**

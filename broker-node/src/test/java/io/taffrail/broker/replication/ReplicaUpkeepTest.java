@@ -13,7 +13,6 @@ import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.recovery.Checkpoint;
-import io.taffrail.logstore.recovery.FsyncedEnd;
 import io.taffrail.model.Acks;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.batch.Compression;
@@ -209,7 +208,7 @@ class ReplicaUpkeepTest {
     }
 
     @Test
-    void aBusyLogStoresItsProgressWithOneFsyncInEachInterval() throws IOException {
+    void aBusyLogStoresItsProgressInItsCheckpointOnceInEachInterval() throws IOException {
         lead(Map.of());
         append("first");
         List<String> forced = new ArrayList<>();
@@ -217,11 +216,11 @@ class ReplicaUpkeepTest {
         for (int second = 0; second < 70; second++) {
             append("a");
         }
-        assertThat(forced).filteredOn("fsynced-end"::equals).hasSize(2);
-        assertThat(forced).doesNotContain("checkpoint.tmp");
+        assertThat(forced).filteredOn("checkpoint.tmp"::equals).hasSize(2);
+        assertThat(forced).doesNotContain("fsynced-end");
         disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
-        FsyncedEnd stored = FsyncedEnd.read(disk, log().directory());
-        assertThat(Math.min(stored.offset(), stored.highWatermark())).isGreaterThan(60);
+        Checkpoint stored = Checkpoint.read(disk, log().directory()).orElseThrow();
+        assertThat(Math.min(stored.recoveryPoint(), stored.highWatermark())).isGreaterThan(60);
     }
 
     @Test
