@@ -59,6 +59,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests a whole node while one of its files hangs. All calls share one connection, and so one event
@@ -300,7 +301,7 @@ class HungLogTest {
         fetch.write(openAtTheEnd(2, "sound", delivery));
         assertThat(List.of(fetch.read(), fetch.read())).allMatch(FetchResponse::hasOpened);
         Future<?> hangs = FILES.hang(READ, topic + "-0");
-        append(topic, 20_000).get(); // too large for the memory of the tail
+        append(topic, 80_000).get(); // too large for the memory of the tail
         hangs.get();
 
         append("sound", 1).get();
@@ -315,16 +316,22 @@ class HungLogTest {
         fetch.cancel("the test is over", null);
     }
 
-    @Test
-    void aReaderAtTheTailGetsSmallAppendsWithoutTheDisk() throws Exception {
-        createWithARecord("recent");
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReaderAtTheTailGetsSmallAppendsWithoutTheDisk(boolean lacksCodecs) throws Exception {
+        String topic = "recent-" + lacksCodecs;
+        createWithARecord(topic);
         var fetch =
                 LogServiceGrpc.newBlockingV2Stub(channel).withDeadlineAfter(20, SECONDS).fetch();
-        fetch.write(openAtTheEnd(1, "recent", Delivery.DELIVERY_BATCHES));
+        FetchRequest.Builder open = openAtTheEnd(1, topic, Delivery.DELIVERY_BATCHES).toBuilder();
+        if (lacksCodecs) {
+            open.getOpenBuilder().clearAcceptCompression().addAcceptCompressionValue(1);
+        }
+        fetch.write(open.build());
         assertThat(fetch.read().hasOpened()).isTrue();
-        var unused = FILES.hang(READ, "recent-0");
 
-        append("recent", 1).get();
+        var unused = FILES.hang(READ, topic + "-0");
+        append(topic, 50_000).get();
 
         assertThat(fetch.read().getCostRecords()).isEqualTo(1);
         fetch.cancel("the test is over", null);
