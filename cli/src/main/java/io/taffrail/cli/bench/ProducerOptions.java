@@ -32,7 +32,7 @@ final class ProducerOptions {
             names = "--batch-bytes",
             paramLabel = "SIZE",
             converter = Units.IntBytes.class,
-            defaultValue = "65536",
+            defaultValue = "262144",
             description = "Send a batch when it reaches SIZE bytes. Default: ${DEFAULT-VALUE}.")
     private int batchBytes;
 
