@@ -21,24 +21,43 @@ import java.util.function.Consumer;
 final class ReadTurns {
     private static final Duration PATIENCE = Duration.ofMillis(250);
 
-    private final int atOnce;
-    private final int bytesAtOnce;
+    /** Limits for a kind of reads. */
+    enum Kind {
+        /** Reads of entries that were just appended. */
+        TAIL(4, 4 << 20, false),
+        /**
+         * Reads of a backlog. Without rounds, quick slots would use up the credit of the others.
+         */
+        OTHER(1, 1 << 20, true);
+
+        private final int atOnce;
+        private final int bytesAtOnce;
+        private final boolean inRounds;
+
+        /**
+         * @param bytesAtOnce sum of the limits of all reads, below which more than {@code atOnce}
+         *     may start
+         * @param inRounds whether the reads that started together must all end before the next ones
+         */
+        Kind(int atOnce, int bytesAtOnce, boolean inRounds) {
+            this.atOnce = atOnce;
+            this.bytesAtOnce = bytesAtOnce;
+            this.inRounds = inRounds;
+        }
+    }
+
+    private final Kind kind;
     private final ServerStream<?, ?> stream;
     private final Consumer<SlotPump.Slot> wake;
     private final Set<SlotPump.Slot> waiting = new LinkedHashSet<>();
     private final Set<SlotPump.Slot> invited = new HashSet<>(); // may read in their next step
     private final List<Turn> taken = new ArrayList<>();
     private long takenBytes;
+    private boolean roundEnds;
     private boolean watching;
 
-    /**
-     * @param bytesAtOnce sum of the limits of all reads, below which more than {@code atOnce} may
-     *     start
-     */
-    ReadTurns(
-            int atOnce, int bytesAtOnce, ServerStream<?, ?> stream, Consumer<SlotPump.Slot> wake) {
-        this.atOnce = atOnce;
-        this.bytesAtOnce = bytesAtOnce;
+    ReadTurns(Kind kind, ServerStream<?, ?> stream, Consumer<SlotPump.Slot> wake) {
+        this.kind = kind;
         this.stream = stream;
         this.wake = wake;
     }
@@ -61,6 +80,7 @@ final class ReadTurns {
         void end() {
             if (taken.remove(this)) {
                 takenBytes -= limitBytes;
+                roundEnds = kind.inRounds && !taken.isEmpty();
             }
             invite();
         }
@@ -99,12 +119,12 @@ final class ReadTurns {
     }
 
     int waitingSlots() {
-        return waiting.size();
+        return waiting.size() + taken.size();
     }
 
     private boolean hasRoom() {
-        return taken.size() + invited.size() < atOnce
-                || (invited.isEmpty() && takenBytes < bytesAtOnce);
+        return taken.size() + invited.size() < kind.atOnce
+                || (invited.isEmpty() && !roundEnds && takenBytes < kind.bytesAtOnce);
     }
 
     private void invite() {

@@ -41,9 +41,8 @@ public final class SlotPump {
         void discard();
     }
 
-    private static final int TAIL_READS_AT_ONCE = 4;
-    private static final int TAIL_BYTES_AT_ONCE = 4 << 20;
-    private static final int OTHER_BYTES_AT_ONCE = 1 << 20;
+    /** Number of waiting slots up to which each may read as much as it likes. */
+    private static final int FEW_SLOTS = 4;
 
     private record Finished(Slot slot, ReadTurns.Turn turn, ReadResult result) {}
 
@@ -73,8 +72,8 @@ public final class SlotPump {
         this.stream = stream;
         this.readers = readers;
         this.share = share;
-        this.tailReads = new ReadTurns(TAIL_READS_AT_ONCE, TAIL_BYTES_AT_ONCE, stream, turns::add);
-        this.otherReads = new ReadTurns(1, OTHER_BYTES_AT_ONCE, stream, turns::add);
+        this.tailReads = new ReadTurns(ReadTurns.Kind.TAIL, stream, turns::add);
+        this.otherReads = new ReadTurns(ReadTurns.Kind.OTHER, stream, turns::add);
     }
 
     /** Merges the small responses of a run into one, if the receiver's headers allow that. */
@@ -105,7 +104,7 @@ public final class SlotPump {
         return urgent.size();
     }
 
-    /** Returns how many slots wait for a turn. */
+    /** Returns how many slots wait for a turn or for their read. */
     public int waitingSlots() {
         return turns.size()
                 + tailTurns.size()
@@ -115,7 +114,7 @@ public final class SlotPump {
 
     /** Returns whether so many slots wait that their reads should be small. */
     public boolean isCrowded() {
-        return waitingSlots() > TAIL_READS_AT_ONCE;
+        return waitingSlots() > FEW_SLOTS;
     }
 
     /** Gives the slot no more turns. */

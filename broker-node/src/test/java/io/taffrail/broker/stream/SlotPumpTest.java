@@ -221,4 +221,22 @@ class SlotPumpTest {
         runAll();
         assertThat(events).hasSize(100);
     }
+
+    @Test
+    void aQuickSlotDoesNotReadTwiceWhileAnotherReadsOnce() {
+        for (String name : List.of("slow", "quick")) {
+            Reader reader = new Reader(name, 2);
+            reader.limitBytes = 1;
+            pump.enqueue(reader);
+        }
+        pump.run();
+        Runnable slow = reads.remove();
+
+        runAll();
+        assertThat(events).containsExactly("quick");
+
+        slow.run();
+        runAll();
+        assertThat(events).containsExactly("quick", "slow", "quick", "slow");
+    }
 }
