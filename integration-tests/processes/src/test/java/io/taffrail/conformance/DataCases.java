@@ -134,7 +134,8 @@ record DataCases(Run run) {
     @Case
     void readingPassesTheGapsOfCompaction() throws Exception {
         Judge judge = run.judge();
-        judge.create(run.name(), 1, "cleanup.policy=compact", "segment.bytes=1024");
+        // Each replica compacts at its own time, and the client must read the same as the judge.
+        judge.createWithOneReplica(run.name(), "cleanup.policy=compact", "segment.bytes=1024");
         Client client = run.connect();
         client.send(Client.keyed(List.of("k1")));
         judge.appendRecords(run.name(), 0, keys("k0", "k1", "k2", "k1", "k4"));

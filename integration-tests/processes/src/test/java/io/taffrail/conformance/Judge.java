@@ -99,22 +99,25 @@ final class Judge {
 
     /** Creates a topic with settings, each as {@code name=value}. */
     void create(String topic, int partitions, String... settings) throws Exception {
-        CreateTopicRequest.Builder request =
-                CreateTopicRequest.newBuilder().setTopic(topic).setPartitionCount(partitions);
+        create(
+                CreateTopicRequest.newBuilder().setTopic(topic).setPartitionCount(partitions),
+                settings);
+    }
+
+    private void create(CreateTopicRequest.Builder request, String... settings) throws Exception {
         Stream.of(settings)
                 .map(each -> each.split("="))
                 .forEach(each -> request.putConfigs(each[0], each[1]));
         patiently(() -> admin().createTopic(request.build()));
     }
 
-    void createWithOneReplica(String topic) throws Exception {
-        CreateTopicRequest request =
+    void createWithOneReplica(String topic, String... settings) throws Exception {
+        create(
                 CreateTopicRequest.newBuilder()
                         .setTopic(topic)
                         .setPartitionCount(1)
-                        .setReplicationFactor(1)
-                        .build();
-        patiently(() -> admin().createTopic(request));
+                        .setReplicationFactor(1),
+                settings);
     }
 
     /** Creates a topic with these replicas for each partition, the leader first. */
