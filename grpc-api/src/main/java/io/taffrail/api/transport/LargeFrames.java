@@ -6,6 +6,8 @@ import io.grpc.netty.InternalNettyChannelBuilder;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyChannelBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -48,7 +50,20 @@ public final class LargeFrames implements InternalProtocolNegotiator.ProtocolNeg
 
     /** Returns a handler with which a server allows large frames. It must come before gRPC's. */
     public static ChannelHandler forRequests(GrpcHttp2ConnectionHandler grpc) {
+        grpc.setCumulator(LargeFrames::join);
         return new Allowance(grpc, REQUEST_FRAME_BYTES);
+    }
+
+    /**
+     * Adds a read to an incomplete frame. Copies only small reads, because each would keep its
+     * whole buffer.
+     */
+    static ByteBuf join(ByteBufAllocator pool, ByteBuf incomplete, ByteBuf read) {
+        ByteToMessageDecoder.Cumulator way =
+                read.readableBytes() >= REQUEST_FRAME_BYTES
+                        ? ByteToMessageDecoder.COMPOSITE_CUMULATOR
+                        : ByteToMessageDecoder.MERGE_CUMULATOR;
+        return way.cumulate(pool, incomplete, read);
     }
 
     /** Handler that sends the setting at the first read, when gRPC has sent its own. */
