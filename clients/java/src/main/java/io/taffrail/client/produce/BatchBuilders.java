@@ -3,19 +3,23 @@ package io.taffrail.client.produce;
 
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.model.batch.RecordBatchBuilder;
+import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.concurrent.LinkedBlockingDeque;
 import java.util.function.IntSupplier;
 
 /**
- * Source of the memory in which a producer builds batches. Only partitions that fill their batches
- * use it again. If all did, each partition would in time hold the memory of a full batch, which
- * {@link BufferBudget} does not count. Thread-safe.
+ * Source of the memory in which a producer builds batches. Only partitions with large batches use
+ * it again. If all did, each partition would in time hold the memory of a full batch, which {@link
+ * BufferBudget} does not count. Thread-safe.
  */
 final class BatchBuilders {
+    /** Size from which a batch that is not full is likely to outlive a garbage collection. */
+    private static final int LONG_LIVED_BYTES = 16 << 10;
+
     private final ProducerSettings settings;
     private final IntSupplier partitionCount;
-    private final Deque<RecordBatchBuilder> spares;
+    private final Deque<RecordBatchBuilder> spares = new ArrayDeque<>(); // guarded by this
+    private long spareBytes; // guarded by this
 
     /**
      * @param partitionCount returns the number of partitions to which the producer writes
@@ -23,29 +27,48 @@ final class BatchBuilders {
     BatchBuilders(ProducerSettings settings, IntSupplier partitionCount) {
         this.settings = settings;
         this.partitionCount = partitionCount;
-        this.spares =
-                new LinkedBlockingDeque<>(
-                        Math.max(1, settings.maxBufferedBytes() / settings.batchBytes()));
     }
 
     /** Returns an empty builder for a partition whose last batch had this size. */
     RecordBatchBuilder take(int lastBytes) {
-        RecordBatchBuilder spare = isLarge(lastBytes) ? spares.pollFirst() : null;
-        if (spare != null) {
-            return spare;
-        }
+
         // Open batches are half-grown on average, so each can reach twice its share.
         long share = 2L * settings.maxBufferedBytes() / Math.max(1, partitionCount.getAsInt());
-        int expected = Math.min(lastBytes + lastBytes / 2, settings.batchBytes());
-        return new RecordBatchBuilder(settings.compression(), (int) Math.min(expected, share));
+        int fullBytes = (int) Math.min(settings.batchBytes(), share);
+        boolean busy = isLarge(lastBytes) || lastBytes >= Math.max(LONG_LIVED_BYTES, fullBytes / 4);
+        RecordBatchBuilder spare = busy ? takeSpare() : null;
+        if (spare != null && (isLarge(lastBytes) || spare.capacityBytes() <= share)) {
+            return spare;
+        }
+        return new RecordBatchBuilder(
+                settings.compression(),
+                busy ? fullBytes : Math.min(lastBytes + lastBytes / 2, fullBytes));
     }
 
     /** Called with a builder whose records will not be sent again. */
     void giveBack(RecordBatchBuilder builder) {
-        if (isLarge(builder.payloadBytes())
+        if (isWorthKeeping(builder.payloadBytes())
                 && builder.capacityBytes() <= 2L * settings.batchBytes()) {
-            var unused = spares.offerFirst(builder.reset());
+            keep(builder.reset());
         }
+    }
+
+    private synchronized void keep(RecordBatchBuilder empty) {
+        if (spareBytes + empty.capacityBytes() <= settings.maxBufferedBytes()) {
+            spares.push(empty);
+            spareBytes += empty.capacityBytes();
+        }
+    }
+
+    /** Returns the newest spare, or null if there is none. */
+    private synchronized RecordBatchBuilder takeSpare() {
+        RecordBatchBuilder spare = spares.poll();
+        spareBytes -= spare == null ? 0 : spare.capacityBytes();
+        return spare;
+    }
+
+    private boolean isWorthKeeping(int bytes) {
+        return bytes >= LONG_LIVED_BYTES || isLarge(bytes);
     }
 
     private boolean isLarge(int bytes) {

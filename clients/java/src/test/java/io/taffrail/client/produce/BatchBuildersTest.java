@@ -67,4 +67,16 @@ class BatchBuildersTest {
 
         assertThat(builders.take(FULL)).isNotSameAs(huge);
     }
+
+    @Test
+    void partitionsThatFillTheirShareOfTheBufferUseTheSameMemoryAgain() {
+        BatchBuilders ofDefaults = new BatchBuilders(ProducerSettings.defaults(), () -> PARTITIONS);
+        int share = ProducerSettings.defaults().maxBufferedBytes() / PARTITIONS;
+        RecordBatchBuilder first =
+                ofDefaults.take(share).append(0, null, new byte[share], List.of());
+        ofDefaults.giveBack(first);
+
+        assertThat(ofDefaults.take(100)).isNotSameAs(first);
+        assertThat(ofDefaults.take(share)).isSameAs(first);
+    }
 }
