@@ -36,6 +36,12 @@ public final class BrokerChannels implements AutoCloseable {
      */
     private static final int CONNECT_TIMEOUT_MS = 3_000;
 
+    /**
+     * HTTP/2 window for responses. gRPC's own tuning may reach this size, but often stops far below
+     * it. A consumer is then slower than a producer.
+     */
+    private static final int WINDOW_BYTES = 8 << 20;
+
     /** Time that records wait for a connection while another broker could forward them. */
     private static final Duration PATIENCE = Duration.ofMillis(500);
 
@@ -138,6 +144,7 @@ public final class BrokerChannels implements AutoCloseable {
                 .intercept(expiry.stream().toArray(ClientInterceptor[]::new))
                 .intercept(new ClusterGuard(pin)) // runs first, so its queries have credentials
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
+                .flowControlWindow(WINDOW_BYTES)
                 .directExecutor()
                 .disableRetry() // gRPC must not resend writes unnoticed by the producer (P14)
                 .userAgent(settings.clientId())
