@@ -48,7 +48,7 @@ final class NodeThreads implements AutoCloseable {
     private final ExecutorService fetchers = pool("fetcher", Math.max(2, CPUS));
     private final ExecutorService appenders = diskPool("append", Math.max(2, CPUS));
     private final ExecutorService readers = diskPool("reader", Math.max(4, 2 * CPUS));
-    private final ExecutorService blocking = diskPool("blocking", Math.max(4, 2 * CPUS));
+    private final ExecutorService blocking = diskPool("blocking", Math.max(8, 2 * CPUS));
 
     NodeExecutors executors() {
         return new NodeExecutors(
