@@ -15,7 +15,7 @@ final class WorkerTurns {
     private static final int AT_ONCE = Math.max(4, Runtime.getRuntime().availableProcessors());
 
     /** Sum of the limits of all responses, up to which further tasks may run. */
-    private static final int BYTES_AT_ONCE = 4 << 20;
+    private static final int BYTES_AT_ONCE = 8 << 20;
 
     private record Task(Executor workers, Runnable work, int limitBytes) {}
 

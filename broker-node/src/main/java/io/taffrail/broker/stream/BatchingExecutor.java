@@ -26,6 +26,9 @@ public final class BatchingExecutor implements Executor {
     /** Longest time that a task which hangs keeps back the hand-overs of others. */
     private static final Duration PATIENCE = Duration.ofMillis(20);
 
+    /** Reads for each other task while both wait. They take about as long as one append. */
+    private static final int READS_PER_TASK = 4;
+
     private record Read(Runnable task) implements Runnable {
         @Override
         public void run() {
@@ -71,7 +74,7 @@ public final class BatchingExecutor implements Executor {
     }
 
     private Runnable poll() {
-        boolean readsFirst = taken.getAndIncrement() % 2 == 0;
+        boolean readsFirst = taken.incrementAndGet() % (READS_PER_TASK + 1) != 0;
         Runnable next = (readsFirst ? reads : waiting).poll();
         return next != null ? next : (readsFirst ? waiting : reads).poll();
     }

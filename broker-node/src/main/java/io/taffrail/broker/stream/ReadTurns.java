@@ -24,7 +24,7 @@ final class ReadTurns {
     /** Limits for a kind of reads. */
     enum Kind {
         /** Reads of entries that were just appended. */
-        TAIL(4, 4 << 20, false),
+        TAIL(4, 8 << 20, false),
         /**
          * Reads of a backlog. Without rounds, quick slots would use up the credit of the others.
          */

@@ -15,9 +15,9 @@ class WorkerTurnsTest {
     private final WorkerTurns turns = new WorkerTurns(loop::add);
 
     @Test
-    void smallResponsesShareFourMebibytesUntilTheLoopHasSeenThem() {
+    void smallResponsesShareEightMebibytesUntilTheLoopHasSeenThem() {
         for (int i = 0; i < 2_000; i++) {
-            turns.execute(workers::add, () -> {}, 4 << 10);
+            turns.execute(workers::add, () -> {}, 8 << 10);
         }
         assertThat(workers).hasSize(1_024);
 

@@ -108,9 +108,9 @@ class BatchingExecutorTest {
         HandOvers.together(
                 () -> {
                     List.of("a", "b", "c").forEach(name -> executor.execute(task(name)));
-                    List.of("x", "y").forEach(name -> reads.execute(task(name)));
+                    List.of("v", "w", "x", "y", "z").forEach(name -> reads.execute(task(name)));
                 });
 
-        assertThat(events).startsWith("x", "a", "y", "b", "c");
+        assertThat(events).startsWith("v", "w", "x", "y", "a", "z", "b", "c");
     }
 }
