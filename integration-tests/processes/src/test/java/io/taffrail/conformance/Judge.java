@@ -2,6 +2,7 @@
 package io.taffrail.conformance;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
@@ -30,6 +31,7 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
+import io.taffrail.api.v1.ReassignPartitionsRequest;
 import io.taffrail.api.v1.ResetGroupOffsetsRequest;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.TopicSummary;
@@ -127,7 +129,15 @@ final class Judge {
         patiently(() -> admin().createTopic(request.build()));
     }
 
-    void elect(String topic, int partition, int leader) throws Exception {
+    /** Reorders the replicas and elects the first. The balancer would undo a mere election. */
+    void elect(String topic, int partition, List<Integer> replicas) throws Exception {
+        ReassignPartitionsRequest.Builder order = ReassignPartitionsRequest.newBuilder();
+        var change = order.addReassignmentsBuilder();
+        change.getPartitionBuilder().setTopic(topic).setPartition(partition);
+        change.getTargetBuilder().addAllBrokerIds(replicas);
+        var result = patiently(() -> admin().reassignPartitions(order.build())).getResults(0);
+        assertThat(result.getError().getMessage()).isEmpty();
+        int leader = replicas.get(0);
         ElectLeadersRequest.Builder request = ElectLeadersRequest.newBuilder().setLeaderId(leader);
         request.addPartitionsBuilder().setTopic(topic).setPartition(partition);
         Deadline.await(

@@ -69,8 +69,8 @@ record RouteCases(Run run) {
             var sending = client.start("send", "records", Client.keyed(values), "pauseMs", 5);
             Deadline.await("it has begun", () -> run.judge().values(run.name(), 0).size() > 10);
 
-            run.judge().elect(run.name(), 0, 2);
-            run.judge().elect(run.name(), 1, 1);
+            run.judge().elect(run.name(), 0, List.of(2, 1, 0));
+            run.judge().elect(run.name(), 1, List.of(1, 2, 0));
 
             Client.succeeded(sending);
             awaitLeaders(proxy, client);
@@ -143,7 +143,7 @@ record RouteCases(Run run) {
                     "records are stored without an answer",
                     () -> run.judge().values(run.name(), 0).size() > before);
 
-            run.judge().elect(run.name(), 0, 2);
+            run.judge().elect(run.name(), 0, List.of(2, 1, 0));
 
             sendPromptly(client, large(0, 1));
             client.close();
