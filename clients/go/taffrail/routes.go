@@ -14,6 +14,7 @@ const (
 	stallTimeout = 15 * time.Second
 	silentAfter  = time.Second
 	unusedAfter  = time.Minute            // an open slot gets a response at least every 30 s
+	avoidedFor   = 5 * time.Minute        // after a repeated stall: the path may lose large packets
 	openingTime  = 500 * time.Millisecond // for a spare slot to open, and before the next attempt
 )
 
@@ -28,6 +29,7 @@ type link struct {
 	heard           time.Time
 	unansweredSince time.Time // zero if no request is known to wait
 	failures        int
+	hasStalled      bool
 	retryAt         time.Time
 }
 
@@ -196,7 +198,14 @@ func (r *routes) onStreamEnd(l *link, err *Error, now time.Time) {
 	if hasFailed {
 		l.failures++
 	}
-	l.proven, l.refused, l.silent, l.retryAt = false, false, false, now.Add(addressBackoff(l.failures))
+	l.retryAt = now.Add(addressBackoff(l.failures))
+	if l.proven && l.silent && now.Sub(l.heard) > stallTimeout {
+		if l.hasStalled {
+			l.retryAt = now.Add(avoidedFor)
+		}
+		l.hasStalled = true
+	}
+	l.proven, l.refused, l.silent = false, false, false
 }
 
 // check is called regularly. It returns the links whose streams must end.
@@ -216,6 +225,8 @@ func (r *routes) check(active map[*writer]bool, now time.Time) (ending []*link) 
 			ending = append(ending, l)
 		}
 	}
-	r.links = slices.DeleteFunc(r.links, func(l *link) bool { return isUnused(l) && len(l.slots) == 0 && !l.proven && !l.refused })
+	r.links = slices.DeleteFunc(r.links, func(l *link) bool {
+		return isUnused(l) && len(l.slots) == 0 && !l.proven && !l.refused && !l.retryAt.After(now)
+	})
 	return ending
 }

@@ -8,6 +8,7 @@ export const STALL_MS = 15_000;
 export const OPENING_MS = 500;
 const SILENT_MS = 1_000;
 const UNUSED_MS = 60_000; // an open slot gets a response at least every 30 s
+const AVOIDED_MS = 300_000; // after a repeated stall: the path may lose large packets
 const MAX_IN_FLIGHT = 32; // a broker remembers the offsets of so many batches
 
 /** State of the streams to one address, which follow each other. */
@@ -21,6 +22,7 @@ export class Link {
   heard = 0;
   unansweredSince?: number;
   failures = 0;
+  hasStalled = false;
   retryAt = 0;
 
   /** The address of the home stream is empty. */
@@ -141,9 +143,13 @@ export class Routes {
       link.isSilent = hasFailed;
       return;
     }
-    link.isProven = link.isRefused = link.isSilent = false;
     link.failures += Number(hasFailed);
     link.retryAt = now + addressBackoffMs(link.failures);
+    if (link.isProven && link.isSilent && now - link.heard > STALL_MS) {
+      if (link.hasStalled) link.retryAt = now + AVOIDED_MS;
+      link.hasStalled = true;
+    }
+    link.isProven = link.isRefused = link.isSilent = false;
   }
 
   /** Called regularly. Returns the links whose streams must end. */
@@ -160,7 +166,7 @@ export class Routes {
       }
       const isUnused = link !== this.home && now - link.heard > UNUSED_MS;
       if (isUnused || (link.isRefused && !link.isProven)) ending.add(link);
-      if (isUnused && link.slots.size === 0 && !link.isProven && !link.isRefused)
+      if (isUnused && link.slots.size === 0 && !link.isProven && !link.isRefused && link.retryAt <= now)
         this.links.delete(link.address);
     }
     return ending;

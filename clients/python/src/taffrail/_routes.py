@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 STALL_SECONDS = 15
 _SILENT_SECONDS = 1
 _UNUSED_SECONDS = 60  # an open slot gets a response at least every 30 s
+_AVOIDED_SECONDS = 300  # after a repeated stall: the path may lose large packets
 _OPENING_SECONDS = 0.5  # for a spare slot to open, and before the next attempt
 _MAX_IN_FLIGHT = 32  # a broker remembers the offsets of so many batches
 
@@ -32,6 +33,7 @@ class Link:
     heard: float = 0
     unanswered_since: float | None = None
     failures: int = 0
+    has_stalled: bool = False
     retry_at: float = 0
 
     def works(self) -> bool:
@@ -150,9 +152,13 @@ class Routes:
         if link is self.home:
             link.is_silent = has_failed
         else:
-            link.is_proven = link.is_refused = link.is_silent = False
             link.failures += has_failed
             link.retry_at = now + address_backoff(link.failures)
+            if link.is_proven and link.is_silent and now - link.heard > STALL_SECONDS:
+                if link.has_stalled:
+                    link.retry_at = now + _AVOIDED_SECONDS
+                link.has_stalled = True
+            link.is_proven = link.is_refused = link.is_silent = False
 
     def check(self, active: Iterable["Writer"], now: float) -> set[Link]:
         """Called regularly. Returns the links whose streams must end."""
@@ -170,7 +176,8 @@ class Routes:
             is_unused = link is not self.home and now - link.heard > _UNUSED_SECONDS
             if is_unused or (link.is_refused and not link.is_proven):
                 ending.add(link)
-            if is_unused and not (link.slots or link.is_proven or link.is_refused):
+            is_kept = link.slots or link.is_proven or link.is_refused or link.retry_at > now
+            if is_unused and not is_kept:
                 del self.links[link.address]
         return ending
 
