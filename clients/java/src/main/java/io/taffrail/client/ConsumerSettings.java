@@ -8,7 +8,7 @@ import java.util.Objects;
  *
  * @param maxBufferedBytes maximum size of the records fetched ahead of {@link Consumer#poll}, for
  *     all partitions together, in bytes as stored. Each partition may exceed its share by one
- *     batch. At least 64 KiB, default 32 MiB.
+ *     batch, and all together by 32 MiB and one batch. At least 64 KiB, default 32 MiB.
  * @param maxPollRecords maximum number of records that one {@link Consumer#poll} returns; at least
  *     1, default 1000
  * @param outOfRange reaction to a position that is not in the log, or no longer; default {@link

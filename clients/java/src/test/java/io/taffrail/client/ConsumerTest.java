@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -314,6 +315,61 @@ class ConsumerTest {
         assertThat(granted).isBetween(window + 1L, window + cost);
         assertThat(cluster.broker(0).fetchRequests.peek().getOpen().getDemand().getBytes())
                 .isEqualTo(window);
+    }
+
+    /**
+     * Assigns 40 partitions with two batches of 1 MB each, and waits until the consumer has refused
+     * the 7 that exceed its memory.
+     */
+    private Consumer consumerWithFullMemory() {
+        cluster.createTopic("t", 40);
+        var batch =
+                new RecordBatchBuilder(Compression.NONE)
+                        .append(0, null, new byte[1_000_000], List.of())
+                        .build();
+        Consumer consumer =
+                client.newConsumer(ConsumerSettings.defaults().withMaxBufferedBytes(64 << 10));
+        for (int partition = 0; partition < 40; partition++) {
+            cluster.partition("t", partition).store(batch, 0);
+            cluster.partition("t", partition).store(batch, 0);
+            consumer.assign(PartitionRef.of("t", partition), StartFrom.earliest());
+        }
+        Conditions.await("7 slots are closed", () -> closedSlots(0) + closedSlots(1) == 7);
+        return consumer;
+    }
+
+    private long closedSlots(int broker) {
+        return cluster.broker(broker).fetchRequests.stream().filter(FetchRequest::hasClose).count();
+    }
+
+    @Test
+    void partitionsTakeTurnsIfTheirBatchesExceedTheMemory() {
+        Consumer consumer = consumerWithFullMemory();
+        long[] nextOffsets = new long[40];
+
+        while (Arrays.stream(nextOffsets).sum() < 80) {
+            List<ConsumerRecord> polled = consumer.poll(LONG);
+            assertThat(polled).isNotEmpty();
+            for (ConsumerRecord record : polled) {
+                assertThat(record.offset())
+                        .isEqualTo(nextOffsets[record.partitionRef().partition()]++);
+            }
+        }
+
+        assertThat(nextOffsets).containsOnly(2);
+    }
+
+    @Test
+    void pausedPartitionsThatFillTheMemoryDoNotStopAnother() {
+        Consumer consumer = consumerWithFullMemory();
+        consumer.pause(consumer.assignment());
+
+        for (int partition = 39; partition >= 0; partition--) {
+            PartitionRef resumed = PartitionRef.of("t", partition);
+            consumer.resume(List.of(resumed));
+            assertThat(read(consumer, 2).size()).isEqualTo(2);
+            assertThat(consumer.position(resumed).offset()).hasValue(2);
+        }
     }
 
     private static long credit(FetchRequest request) {

@@ -79,6 +79,7 @@ final class FetchSession implements FetchStream.Listener {
     private final Map<HostPort, FetchStream> streams = new HashMap<>();
     private final Runnable onNews = this::lookForNewLeaders;
     private final Traffic lane;
+    private final FetchMemory memory;
     private final OutageLog outage =
             new OutageLog("some partitions of a consumer", System::nanoTime);
     private PartitionReader overdue; // whose expired token poll must report; null if none
@@ -88,6 +89,7 @@ final class FetchSession implements FetchStream.Listener {
 
     FetchSession(ConsumerSettings settings, Connection connection) {
         this.settings = settings;
+        this.memory = new FetchMemory(settings.maxBufferedBytes());
         this.connection = connection;
         this.lane = connection.channels().lanes().enter();
         connection.metadata().addListener(onNews);
@@ -154,10 +156,30 @@ final class FetchSession implements FetchStream.Listener {
             } else if (hasBetterRoute(reader)) {
                 reader.leaveSlot();
                 open(reader);
+            } else if (memory.hasWaiting() && reader.isPaused() && reader.hasFetched()) {
+                memory.defer(reader);
+                reader.leaveSlot();
             }
         }
+        memory.endTurns();
+        openInTurn();
         List.copyOf(streams.values()).forEach(stream -> stream.breakOffIfSilent(now));
         outage.follow(lastFailure(), connection.channels().outageLog());
+    }
+
+    /** Opens the slots of readers that have waited for memory. */
+    private void openInTurn() {
+        while (memory.hasWaiting()) {
+            Optional<PartitionReader> next = memory.nextTurn(isStarved());
+            if (next.isEmpty()) {
+                return;
+            }
+            open(next.get());
+        }
+    }
+
+    private boolean isStarved() {
+        return ready.stream().noneMatch(PartitionReader::hasRecords);
     }
 
     private boolean hasBetterRoute(PartitionReader reader) {
@@ -185,6 +207,7 @@ final class FetchSession implements FetchStream.Listener {
         for (PartitionReader reader : assigned) {
             unassign(reader.partition());
             readers.put(reader.partition(), reader);
+            reader.countIn(memory::add);
         }
         assigned.forEach(this::open);
         notifyAll();
@@ -235,6 +258,7 @@ final class FetchSession implements FetchStream.Listener {
         if (left != null) {
             ready.remove(left);
             failed.remove(left);
+            memory.forget(left);
             left.leaveSlot();
         }
     }
@@ -246,6 +270,7 @@ final class FetchSession implements FetchStream.Listener {
     synchronized void seek(PartitionRef partition, StartFrom start) {
         PartitionReader reader = reader(partition);
         reader.seek(start);
+        memory.forget(reader);
         open(reader);
         notifyAll();
         awaitStarts(List.of(reader));
@@ -255,7 +280,11 @@ final class FetchSession implements FetchStream.Listener {
         for (PartitionRef partition : partitions) {
             reader(partition).setPaused(paused);
             ready.add(reader(partition));
+            if (memory.isDeferred(reader(partition))) {
+                open(reader(partition));
+            }
         }
+        openInTurn();
         notifyAll();
     }
 
@@ -309,6 +338,10 @@ final class FetchSession implements FetchStream.Listener {
     /** Opens a slot as soon as the topic's metadata is available. */
     private void open(PartitionReader reader) {
         if (closed || !reader.needsSlot() || readers.get(reader.partition()) != reader) {
+            return;
+        }
+        if (memory.isDeferred(reader)) {
+            memory.awaitTurn(reader);
             return;
         }
         reader.setOpening(true);
@@ -394,12 +427,27 @@ final class FetchSession implements FetchStream.Listener {
             notifyAll(); // for awaitStart
         }
         reader.onResponse(response);
+        keepOrDefer(reader, response);
         if (response.hasOpened() && response.getOpened().getForwarded() && !slot.isAtFollower()) {
             moveToLeader(reader, slot);
         }
         if (reader.hasRecords() || reader.isFinished()) {
             ready.add(reader);
             notifyAll();
+        }
+    }
+
+    /** Keeps the records of a response if there is room, or if poll has no others. */
+    private void keepOrDefer(PartitionReader reader, FetchResponse response) {
+        long bytes = response.getCostBytes();
+        if (bytes > 0) {
+            memory.endTurn(reader);
+        }
+        if (bytes == 0 || memory.hasRoom(bytes) || (!reader.isPaused() && isStarved())) {
+            reader.keep(response);
+        } else {
+            memory.defer(reader);
+            open(reader);
         }
     }
 
@@ -581,11 +629,15 @@ final class FetchSession implements FetchStream.Listener {
                 records.clear(); // fetched again from the position
                 return;
             }
+            if (memory.hasWaiting() && reader.isBehind()) {
+                memory.defer(reader); // with more credit it would keep its memory for ever
+            }
             reader.returned(loan.decoder(), records);
             if (damage != null) {
                 onUndecodable(reader, damage);
             }
-            open(reader); // if damage has ended its slot
+            open(reader); // if damage or a lack of memory has ended its slot
+            openInTurn();
         }
     }
 
@@ -611,7 +663,7 @@ final class FetchSession implements FetchStream.Listener {
      */
     synchronized boolean awaitRecords(long deadlineNanos) {
         while (overdue == null
-                && ready.stream().noneMatch(PartitionReader::hasRecords)
+                && isStarved()
                 && failed.stream().noneMatch(FetchSession::isFailureDue)) {
             long leftMs =
                     TimeUnit.NANOSECONDS.toMillis(deadlineNanos - System.nanoTime() + 999_999);

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.LongConsumer;
 
 /**
  * Position of a consumer in one partition, and the chunks fetched ahead of it. The position is
@@ -55,9 +56,13 @@ final class PartitionReader {
     private long slotSinceNanos;
     private int triedEpoch = -1; // newest epoch with which a slot was opened
     private boolean paused;
+    private boolean isBehind;
     private boolean endReached;
     private long windowBytes;
     private long owedBytes;
+    private long heldBytes; // of the chunks, including that of the decoder
+    private long lastCostBytes;
+    private LongConsumer memory = bytes -> {};
     private long highWatermark = -1;
     private TaffrailException failure; // null if there is none
     private TaffrailException lastAttempt; // null after a success
@@ -150,15 +155,36 @@ final class PartitionReader {
 
     /** Leaves the slot and discards the fetched records that were not returned yet. */
     void leaveSlot() {
-        if (slot != null) {
-            slot.letGo();
-            slot = null;
-        }
+        closeSlot();
+        hold(-heldBytes);
         opening = false;
         endReached = false; // records before the end are fetched again
         chunks.clear();
         decoder = null;
         turn++;
+    }
+
+    /** Leaves the slot and keeps the fetched records. The next one is opened after them. */
+    void closeSlot() {
+        if (slot != null) {
+            slot.letGo();
+            slot = null;
+        }
+    }
+
+    /** Sets the receiver of changes in the size of the fetched records. */
+    void countIn(LongConsumer receiver) {
+        memory = receiver;
+    }
+
+    private void hold(long bytes) {
+        heldBytes += bytes;
+        memory.accept(bytes);
+    }
+
+    /** Returns an estimate of what a new slot brings without further credit. */
+    long bytesOfATurn() {
+        return windowBytes + lastCostBytes;
     }
 
     int turn() {
@@ -260,6 +286,7 @@ final class PartitionReader {
         return endOffset == Long.MAX_VALUE ? OptionalLong.empty() : OptionalLong.of(endOffset);
     }
 
+    /** Takes the state of the partition from a response. */
     void onResponse(FetchResponse response) {
         opened = true;
         lastAttempt = null;
@@ -271,8 +298,22 @@ final class PartitionReader {
         if (response.hasOpened() && response.getOpened().hasNext() && position.offset().isEmpty()) {
             position = toPosition(response.getOpened().getNext());
         }
+        if (response.getCostBytes() > 0) {
+            lastCostBytes = response.getCostBytes();
+            isBehind = response.getNext().getOffset() < highWatermark;
+        }
+    }
+
+    /** Returns whether the broker had more records than it sent last. */
+    boolean isBehind() {
+        return isBehind;
+    }
+
+    /** Takes the records from a response. */
+    void keep(FetchResponse response) {
         if (response.getBatchesCount() > 0 || response.getCostBytes() > 0 || passesGap(response)) {
             backoff.reset();
+            hold(response.getCostBytes());
             chunks.add(
                     new FetchedChunk(
                             response.getBatchesList(),
@@ -366,6 +407,7 @@ final class PartitionReader {
         if (from.isDrained()) {
             decoder = null;
             skipTo(from.chunk().next());
+            hold(-from.chunk().costBytes());
             giveBack(from.chunk().costBytes());
         }
     }
