@@ -79,12 +79,23 @@ final class OffsetsCommand implements Callable<Integer> {
         Map<PartitionRef, OffsetSpec> latest = new LinkedHashMap<>();
         for (int partition = 0; partition < partitions; partition++) {
             earliest.put(PartitionRef.of(name, partition), OffsetSpec.earliest());
-            latest.put(PartitionRef.of(name, partition), OffsetSpec.latest());
         }
         Map<PartitionRef, ListedOffset> starts = TaffrailClient.await(admin.listOffsets(earliest));
-        Map<PartitionRef, ListedOffset> ends = TaffrailClient.await(admin.listOffsets(latest));
+        // A partition without a leader would use up the request timeout a second time.
+        earliest.keySet().stream()
+                .filter(ref -> starts.get(ref).error().isEmpty())
+                .forEach(ref -> latest.put(ref, OffsetSpec.latest()));
+        Map<PartitionRef, ListedOffset> ends =
+                latest.isEmpty() ? Map.of() : TaffrailClient.await(admin.listOffsets(latest));
         Map<PartitionRef, Ends> found = new LinkedHashMap<>();
-        earliest.keySet().forEach(ref -> found.put(ref, new Ends(starts.get(ref), ends.get(ref))));
+        earliest.keySet()
+                .forEach(
+                        ref ->
+                                found.put(
+                                        ref,
+                                        new Ends(
+                                                starts.get(ref),
+                                                ends.getOrDefault(ref, starts.get(ref)))));
         return found;
     }
 
