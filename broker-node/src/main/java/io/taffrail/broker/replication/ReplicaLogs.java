@@ -109,9 +109,18 @@ public final class ReplicaLogs {
         boolean isThere =
                 files.exists(pathOf(partition))
                         || directory.restoreStray(partition.directoryName());
-        return !(isThere && LogFiles.isLog(files, pathOf(partition)))
+        return !(isThere && LogFiles.isLog(files, pathOf(partition)) && hasBytes(pathOf(partition)))
                 && (replica.placedIndex() <= appliedAtStart.index()
                         || StandIn.replacedLastMember(entry, replica));
+    }
+
+    private boolean hasBytes(Path log) throws IOException {
+        for (Path file : files.list(log)) {
+            if (!files.isDirectory(file) && files.size(file) > 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**

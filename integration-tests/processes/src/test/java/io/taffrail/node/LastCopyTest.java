@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -138,6 +139,34 @@ class LastCopyTest {
                 .containsOnlyOnce("short-0  ")
                 .contains("1 to 2");
         run(0, "consume short --until-end");
+    }
+
+    @Test
+    void aLogThatHasLostEveryClaimAboutItsEndWaitsForAnOperator() throws Exception {
+        List<Path> segments = new ArrayList<>();
+        for (String topic : List.of("zeroed", "bare", "shortened")) {
+            fill(topic, "wait");
+            segments.add(segmentWith(topic, "first"));
+        }
+        node.stop(); // empties the journal, whose replay would notice the loss
+        node.start();
+        node.cutPower(PowerCut.DROP_ALL_UNSYNCED);
+        for (Path segment : segments) {
+            for (Path file : disk.list(segment.getParent())) {
+                if (file.equals(segments.get(2))) {
+                    disk.truncateQuietly(file, text(file).indexOf("first") + "first".length());
+                } else if (file.equals(segment) || segment.equals(segments.get(0))) {
+                    disk.truncateQuietly(file, 0);
+                } else {
+                    disk.deleteQuietly(file);
+                }
+            }
+        }
+        node.start();
+
+        assertThat(run(1, "cluster health")).contains("zeroed-0", "bare-0", "shortened-0");
+        run(0, "cluster accept-loss --all");
+        assertThat(run(0, "consume shortened --until-end")).contains("first\n");
     }
 
     private long committedThroughGateway(String group, String topic) throws Exception {

@@ -26,6 +26,7 @@ import java.util.TreeMap;
  * does not. Any thread may read, because readers get an immutable map.
  */
 public final class LeaderEpochs {
+    public static final String FILE_NAME = "leader-epochs";
     private static final String KIND = "taffrail-leader-epochs 1";
 
     private final SmallFile file;
@@ -39,7 +40,7 @@ public final class LeaderEpochs {
     }
 
     private static SmallFile file(FileSystem files, Path directory) {
-        return new SmallFile(files, directory.resolve("leader-epochs"), KIND);
+        return new SmallFile(files, directory.resolve(FILE_NAME), KIND);
     }
 
     /**

@@ -32,8 +32,6 @@ import java.util.OptionalLong;
  * entries are not verified.
  */
 public final class LogVerifier {
-    private static final String EPOCHS = "leader-epochs";
-
     private final LogFiles log;
     private final List<Finding> findings = new ArrayList<>();
     private final List<SegmentReport> segments = new ArrayList<>();
@@ -190,7 +188,7 @@ public final class LogVerifier {
             return;
         }
         current.conclude(last, recoveryPoint(), findings);
-        current.epochFinding().ifPresent(what -> damage(EPOCHS, what));
+        current.epochFinding().ifPresent(what -> damage(LeaderEpochs.FILE_NAME, what));
         segments.add(current.report());
     }
 
@@ -267,10 +265,10 @@ public final class LogVerifier {
         if (firstOffset.isEmpty()) {
             return;
         }
-        if (log.files().exists(log.directory().resolve(EPOCHS))) {
-            damage(EPOCHS, "its checksum does not match its contents");
+        if (log.files().exists(log.directory().resolve(LeaderEpochs.FILE_NAME))) {
+            damage(LeaderEpochs.FILE_NAME, "its checksum does not match its contents");
         } else if (firstOffset.getAsLong() < recoveryPoint()) {
-            damage(EPOCHS, "it is missing");
+            damage(LeaderEpochs.FILE_NAME, "it is missing");
         }
     }
 

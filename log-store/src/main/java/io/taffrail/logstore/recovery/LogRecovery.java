@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Recovery of a log from the files on disk, in these steps:
@@ -108,7 +109,7 @@ public final class LogRecovery {
         readClaims(cleanEndOffset);
         checkJournal(journal.notReplayed());
         openSegments(segmentBases());
-        checkCommittedEnd();
+        checkCommittedEnd(cleanEndOffset.isEmpty() && hasLostItsClaims());
         ProducerStates producers =
                 ProducerRecovery.atEnd(context, names, segments, verified, notes, damage);
         deleteBelowLogStart(producers);
@@ -384,12 +385,28 @@ public final class LogRecovery {
         return flush == FlushPolicy.COMMIT ? fsyncedEnd.highWatermark() : 0;
     }
 
+    /** Returns whether the log of a node was in use, and no file says where it ended. */
+    private boolean hasLostItsClaims() {
+        if (!journal.ofNode()
+                || hasCheckpoint
+                || fsyncedEnd.offset() > 0
+                || fsyncedEnd.highWatermark() > 0
+                || segmentBases().isEmpty()) {
+            return false;
+        }
+        // An interrupted creation leaves only an empty segment.
+        return endOffset > 0
+                || Stream.of(Checkpoint.FILE_NAME, FsyncedEnd.FILE_NAME, LeaderEpochs.FILE_NAME)
+                        .map(context.directory()::resolve)
+                        .anyMatch(names::contains);
+    }
+
     /**
-     * Makes a log suspect that ends below its committed records. It is not damaged, so that the
+     * Makes a log suspect that may end below its committed records. It is not damaged, so that the
      * replica with the most records is elected if all have lost some (P17).
      */
-    private void checkCommittedEnd() throws IOException {
-        if (damage.isEmpty() && endOffset < committedEndOffset()) {
+    private void checkCommittedEnd(boolean isUnknown) throws IOException {
+        if (damage.isEmpty() && (isUnknown || endOffset < committedEndOffset())) {
             if (journal.ofNode()) {
                 Suspicion.END_LOST.mark(files(), context.directory());
             }

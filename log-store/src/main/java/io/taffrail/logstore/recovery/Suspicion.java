@@ -15,7 +15,10 @@ import java.util.Optional;
 public enum Suspicion {
     /** The replay of the journal may not have restored all records (P25). */
     JOURNAL_LOST("journal-lost", "records that were only in the journal may be lost"),
-    /** The log ends below the high watermark that it has stored with {@code flush=commit}. */
+    /**
+     * The log ends below the high watermark that it has stored with {@code flush=commit}, or has
+     * lost every file that names its end.
+     */
     END_LOST("end-lost", "committed records are missing at the end of the log"),
     TAIL_TRUNCATED("tail-truncated", "an earlier start has truncated a torn tail");
 
