@@ -245,6 +245,7 @@ const (
 	EndpointKind_ENDPOINT_KIND_API         EndpointKind = 1
 	EndpointKind_ENDPOINT_KIND_RAFT        EndpointKind = 2
 	EndpointKind_ENDPOINT_KIND_HTTP        EndpointKind = 3
+	EndpointKind_ENDPOINT_KIND_KAFKA       EndpointKind = 4
 )
 
 // Enum value maps for EndpointKind.
@@ -254,12 +255,14 @@ var (
 		1: "ENDPOINT_KIND_API",
 		2: "ENDPOINT_KIND_RAFT",
 		3: "ENDPOINT_KIND_HTTP",
+		4: "ENDPOINT_KIND_KAFKA",
 	}
 	EndpointKind_value = map[string]int32{
 		"ENDPOINT_KIND_UNSPECIFIED": 0,
 		"ENDPOINT_KIND_API":         1,
 		"ENDPOINT_KIND_RAFT":        2,
 		"ENDPOINT_KIND_HTTP":        3,
+		"ENDPOINT_KIND_KAFKA":       4,
 	}
 )
 
@@ -2376,10 +2379,11 @@ func (x *DeleteRecordsResult) GetError() *status.Status {
 }
 
 type DescribeClusterRequest struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	IncludeVerdict bool                   `protobuf:"varint,1,opt,name=include_verdict,json=includeVerdict,proto3" json:"include_verdict,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	IncludeVerdict  bool                   `protobuf:"varint,1,opt,name=include_verdict,json=includeVerdict,proto3" json:"include_verdict,omitempty"`
+	IncludeDefaults bool                   `protobuf:"varint,2,opt,name=include_defaults,json=includeDefaults,proto3" json:"include_defaults,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DescribeClusterRequest) Reset() {
@@ -2419,6 +2423,13 @@ func (x *DescribeClusterRequest) GetIncludeVerdict() bool {
 	return false
 }
 
+func (x *DescribeClusterRequest) GetIncludeDefaults() bool {
+	if x != nil {
+		return x.IncludeDefaults
+	}
+	return false
+}
+
 type DescribeClusterResponse struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId          string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
@@ -2430,6 +2441,7 @@ type DescribeClusterResponse struct {
 	Brokers            []*BrokerSummary       `protobuf:"bytes,7,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	Health             *ClusterHealth         `protobuf:"bytes,8,opt,name=health,proto3" json:"health,omitempty"`
 	Verdict            *HealthVerdict         `protobuf:"bytes,9,opt,name=verdict,proto3" json:"verdict,omitempty"`
+	DefaultTopic       *TopicDescription      `protobuf:"bytes,10,opt,name=default_topic,json=defaultTopic,proto3" json:"default_topic,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2523,6 +2535,13 @@ func (x *DescribeClusterResponse) GetHealth() *ClusterHealth {
 func (x *DescribeClusterResponse) GetVerdict() *HealthVerdict {
 	if x != nil {
 		return x.Verdict
+	}
+	return nil
+}
+
+func (x *DescribeClusterResponse) GetDefaultTopic() *TopicDescription {
+	if x != nil {
+		return x.DefaultTopic
 	}
 	return nil
 }
@@ -6644,9 +6663,10 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\v2\x19.taffrail.v1.PartitionRefR\tpartition\x12-\n" +
 	"\x10log_start_offset\x18\x02 \x01(\x03H\x00R\x0elogStartOffset\x88\x01\x01\x12(\n" +
 	"\x05error\x18\x03 \x01(\v2\x12.google.rpc.StatusR\x05errorB\x13\n" +
-	"\x11_log_start_offset\"A\n" +
+	"\x11_log_start_offset\"l\n" +
 	"\x16DescribeClusterRequest\x12'\n" +
-	"\x0finclude_verdict\x18\x01 \x01(\bR\x0eincludeVerdict\"\xd8\x03\n" +
+	"\x0finclude_verdict\x18\x01 \x01(\bR\x0eincludeVerdict\x12)\n" +
+	"\x10include_defaults\x18\x02 \x01(\bR\x0fincludeDefaults\"\x9c\x04\n" +
 	"\x17DescribeClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x126\n" +
@@ -6657,7 +6677,9 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x11max_feature_level\x18\x06 \x01(\x05R\x0fmaxFeatureLevel\x124\n" +
 	"\abrokers\x18\a \x03(\v2\x1a.taffrail.v1.BrokerSummaryR\abrokers\x122\n" +
 	"\x06health\x18\b \x01(\v2\x1a.taffrail.v1.ClusterHealthR\x06health\x124\n" +
-	"\averdict\x18\t \x01(\v2\x1a.taffrail.v1.HealthVerdictR\averdictB\x17\n" +
+	"\averdict\x18\t \x01(\v2\x1a.taffrail.v1.HealthVerdictR\averdict\x12B\n" +
+	"\rdefault_topic\x18\n" +
+	" \x01(\v2\x1d.taffrail.v1.TopicDescriptionR\fdefaultTopicB\x17\n" +
 	"\x15_active_controller_id\"\x97\x01\n" +
 	"\rHealthVerdict\x12\x18\n" +
 	"\ahealthy\x18\x01 \x01(\bR\ahealthy\x126\n" +
@@ -6996,12 +7018,13 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x17QUORUM_ROLE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12QUORUM_ROLE_LEADER\x10\x01\x12\x18\n" +
 	"\x14QUORUM_ROLE_FOLLOWER\x10\x02\x12\x16\n" +
-	"\x12QUORUM_ROLE_STAGED\x10\x03*t\n" +
+	"\x12QUORUM_ROLE_STAGED\x10\x03*\x8d\x01\n" +
 	"\fEndpointKind\x12\x1d\n" +
 	"\x19ENDPOINT_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11ENDPOINT_KIND_API\x10\x01\x12\x16\n" +
 	"\x12ENDPOINT_KIND_RAFT\x10\x02\x12\x16\n" +
-	"\x12ENDPOINT_KIND_HTTP\x10\x03*\x89\x01\n" +
+	"\x12ENDPOINT_KIND_HTTP\x10\x03\x12\x17\n" +
+	"\x13ENDPOINT_KIND_KAFKA\x10\x04*\x89\x01\n" +
 	"\x0eDirectoryState\x12\x1f\n" +
 	"\x1bDIRECTORY_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16DIRECTORY_STATE_ONLINE\x10\x01\x12\x1b\n" +
@@ -7224,135 +7247,136 @@ var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
 	41,  // 25: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
 	42,  // 26: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
 	39,  // 27: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
-	40,  // 28: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
-	40,  // 29: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
-	2,   // 30: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
-	46,  // 31: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	45,  // 32: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	104, // 33: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
-	3,   // 34: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	104, // 35: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
-	49,  // 36: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
-	41,  // 37: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
-	51,  // 38: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
-	52,  // 39: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	107, // 40: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	106, // 41: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
-	50,  // 42: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
-	4,   // 43: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
-	5,   // 44: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
-	6,   // 45: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	106, // 46: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	55,  // 47: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
-	41,  // 48: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
-	18,  // 49: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
-	18,  // 50: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
-	56,  // 51: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
-	57,  // 52: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
-	24,  // 53: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
-	59,  // 54: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	32,  // 55: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
-	12,  // 56: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
-	60,  // 57: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
-	62,  // 58: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
-	32,  // 59: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	67,  // 60: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	105, // 61: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
-	59,  // 62: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	67,  // 63: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	32,  // 64: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
-	7,   // 65: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	32,  // 66: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	70,  // 67: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	32,  // 68: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	105, // 69: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	73,  // 70: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
-	32,  // 71: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
-	8,   // 72: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
-	74,  // 73: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
-	105, // 74: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
-	41,  // 75: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 76: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	41,  // 77: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 78: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	82,  // 79: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	46,  // 80: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	82,  // 81: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	46,  // 82: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	91,  // 83: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
-	9,   // 84: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 85: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	91,  // 86: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	91,  // 87: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	90,  // 88: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	90,  // 89: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	92,  // 90: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	90,  // 91: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	92,  // 92: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	9,   // 93: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 94: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	90,  // 95: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	90,  // 96: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
-	92,  // 97: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
-	11,  // 98: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	14,  // 99: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	16,  // 100: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	20,  // 101: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	28,  // 102: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	30,  // 103: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	33,  // 104: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	37,  // 105: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	43,  // 106: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	47,  // 107: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	53,  // 108: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	58,  // 109: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	63,  // 110: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	65,  // 111: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	68,  // 112: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	71,  // 113: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
-	75,  // 114: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	77,  // 115: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	79,  // 116: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	81,  // 117: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	84,  // 118: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	86,  // 119: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	88,  // 120: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	93,  // 121: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	95,  // 122: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	97,  // 123: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	99,  // 124: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
-	13,  // 125: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	15,  // 126: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	17,  // 127: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	21,  // 128: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	29,  // 129: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	31,  // 130: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	35,  // 131: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	38,  // 132: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	44,  // 133: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	48,  // 134: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	54,  // 135: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	61,  // 136: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	64,  // 137: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	66,  // 138: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	69,  // 139: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	72,  // 140: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
-	76,  // 141: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	78,  // 142: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	80,  // 143: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	83,  // 144: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	85,  // 145: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	87,  // 146: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	89,  // 147: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	94,  // 148: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	96,  // 149: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	98,  // 150: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	100, // 151: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
-	125, // [125:152] is the sub-list for method output_type
-	98,  // [98:125] is the sub-list for method input_type
-	98,  // [98:98] is the sub-list for extension type_name
-	98,  // [98:98] is the sub-list for extension extendee
-	0,   // [0:98] is the sub-list for field type_name
+	22,  // 28: taffrail.v1.DescribeClusterResponse.default_topic:type_name -> taffrail.v1.TopicDescription
+	40,  // 29: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
+	40,  // 30: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
+	2,   // 31: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
+	46,  // 32: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	45,  // 33: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
+	104, // 34: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	3,   // 35: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
+	104, // 36: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	49,  // 37: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
+	41,  // 38: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
+	51,  // 39: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
+	52,  // 40: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
+	107, // 41: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	106, // 42: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	50,  // 43: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
+	4,   // 44: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
+	5,   // 45: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
+	6,   // 46: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
+	106, // 47: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	55,  // 48: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
+	41,  // 49: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
+	18,  // 50: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
+	18,  // 51: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
+	56,  // 52: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
+	57,  // 53: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
+	24,  // 54: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
+	59,  // 55: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	32,  // 56: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
+	12,  // 57: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
+	60,  // 58: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
+	62,  // 59: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
+	32,  // 60: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
+	67,  // 61: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	105, // 62: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	59,  // 63: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	67,  // 64: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	32,  // 65: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	7,   // 66: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
+	32,  // 67: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	70,  // 68: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	32,  // 69: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	105, // 70: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	73,  // 71: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
+	32,  // 72: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
+	8,   // 73: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
+	74,  // 74: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
+	105, // 75: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
+	41,  // 76: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 77: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	41,  // 78: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 79: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	82,  // 80: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	46,  // 81: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	82,  // 82: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	46,  // 83: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	91,  // 84: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	9,   // 85: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 86: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	91,  // 87: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	91,  // 88: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	90,  // 89: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	90,  // 90: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	92,  // 91: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	90,  // 92: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	92,  // 93: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	9,   // 94: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 95: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	90,  // 96: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	90,  // 97: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	92,  // 98: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	11,  // 99: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	14,  // 100: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	16,  // 101: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	20,  // 102: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	28,  // 103: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	30,  // 104: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	33,  // 105: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	37,  // 106: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	43,  // 107: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	47,  // 108: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	53,  // 109: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	58,  // 110: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	63,  // 111: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	65,  // 112: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	68,  // 113: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	71,  // 114: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
+	75,  // 115: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	77,  // 116: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	79,  // 117: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	81,  // 118: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	84,  // 119: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	86,  // 120: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	88,  // 121: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	93,  // 122: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	95,  // 123: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	97,  // 124: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	99,  // 125: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	13,  // 126: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	15,  // 127: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	17,  // 128: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	21,  // 129: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	29,  // 130: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	31,  // 131: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	35,  // 132: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	38,  // 133: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	44,  // 134: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	48,  // 135: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	54,  // 136: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	61,  // 137: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	64,  // 138: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	66,  // 139: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	69,  // 140: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	72,  // 141: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
+	76,  // 142: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	78,  // 143: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	80,  // 144: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	83,  // 145: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	85,  // 146: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	87,  // 147: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	89,  // 148: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	94,  // 149: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	96,  // 150: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	98,  // 151: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	100, // 152: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	126, // [126:153] is the sub-list for method output_type
+	99,  // [99:126] is the sub-list for method input_type
+	99,  // [99:99] is the sub-list for extension type_name
+	99,  // [99:99] is the sub-list for extension extendee
+	0,   // [0:99] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }

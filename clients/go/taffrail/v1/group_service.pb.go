@@ -1020,6 +1020,7 @@ type CommitRequest struct {
 	Positions     []*GroupPosition       `protobuf:"bytes,2,rep,name=positions,proto3" json:"positions,omitempty"`
 	AllowRewind   bool                   `protobuf:"varint,3,opt,name=allow_rewind,json=allowRewind,proto3" json:"allow_rewind,omitempty"`
 	Lease         int64                  `protobuf:"varint,4,opt,name=lease,proto3" json:"lease,omitempty"`
+	Verbatim      bool                   `protobuf:"varint,5,opt,name=verbatim,proto3" json:"verbatim,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1080,6 +1081,13 @@ func (x *CommitRequest) GetLease() int64 {
 		return x.Lease
 	}
 	return 0
+}
+
+func (x *CommitRequest) GetVerbatim() bool {
+	if x != nil {
+		return x.Verbatim
+	}
+	return false
 }
 
 type CommitResponse struct {
@@ -1263,16 +1271,17 @@ func (x *ListGroupsResponse) GetTopic() string {
 }
 
 type GroupSummary struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	Kind          GroupKind              `protobuf:"varint,2,opt,name=kind,proto3,enum=taffrail.v1.GroupKind" json:"kind,omitempty"`
-	State         GroupState             `protobuf:"varint,3,opt,name=state,proto3,enum=taffrail.v1.GroupState" json:"state,omitempty"`
-	MemberCount   int32                  `protobuf:"varint,4,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
-	Lag           *GroupLagSummary       `protobuf:"bytes,5,opt,name=lag,proto3" json:"lag,omitempty"`
-	LeaseHolder   string                 `protobuf:"bytes,6,opt,name=lease_holder,json=leaseHolder,proto3" json:"lease_holder,omitempty"`
-	LeaseProtocol string                 `protobuf:"bytes,7,opt,name=lease_protocol,json=leaseProtocol,proto3" json:"lease_protocol,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	GroupId         string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	Kind            GroupKind              `protobuf:"varint,2,opt,name=kind,proto3,enum=taffrail.v1.GroupKind" json:"kind,omitempty"`
+	State           GroupState             `protobuf:"varint,3,opt,name=state,proto3,enum=taffrail.v1.GroupState" json:"state,omitempty"`
+	MemberCount     int32                  `protobuf:"varint,4,opt,name=member_count,json=memberCount,proto3" json:"member_count,omitempty"`
+	Lag             *GroupLagSummary       `protobuf:"bytes,5,opt,name=lag,proto3" json:"lag,omitempty"`
+	LeaseHolder     string                 `protobuf:"bytes,6,opt,name=lease_holder,json=leaseHolder,proto3" json:"lease_holder,omitempty"`
+	LeaseProtocol   string                 `protobuf:"bytes,7,opt,name=lease_protocol,json=leaseProtocol,proto3" json:"lease_protocol,omitempty"`
+	LeaseHandedOver bool                   `protobuf:"varint,8,opt,name=lease_handed_over,json=leaseHandedOver,proto3" json:"lease_handed_over,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GroupSummary) Reset() {
@@ -1352,6 +1361,13 @@ func (x *GroupSummary) GetLeaseProtocol() string {
 		return x.LeaseProtocol
 	}
 	return ""
+}
+
+func (x *GroupSummary) GetLeaseHandedOver() bool {
+	if x != nil {
+		return x.LeaseHandedOver
+	}
+	return false
 }
 
 type GroupLagSummary struct {
@@ -1635,15 +1651,16 @@ func (x *GroupMember) GetConnected() bool {
 }
 
 type GroupPartition struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Position       *GroupPosition         `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
-	MemberId       string                 `protobuf:"bytes,2,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
-	LagRecords     *int64                 `protobuf:"varint,3,opt,name=lag_records,json=lagRecords,proto3,oneof" json:"lag_records,omitempty"`
-	LagTime        *durationpb.Duration   `protobuf:"bytes,4,opt,name=lag_time,json=lagTime,proto3" json:"lag_time,omitempty"`
-	CommitTime     *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=commit_time,json=commitTime,proto3" json:"commit_time,omitempty"`
-	ResumePosition *Position              `protobuf:"bytes,6,opt,name=resume_position,json=resumePosition,proto3" json:"resume_position,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	Position         *GroupPosition         `protobuf:"bytes,1,opt,name=position,proto3" json:"position,omitempty"`
+	MemberId         string                 `protobuf:"bytes,2,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
+	LagRecords       *int64                 `protobuf:"varint,3,opt,name=lag_records,json=lagRecords,proto3,oneof" json:"lag_records,omitempty"`
+	LagTime          *durationpb.Duration   `protobuf:"bytes,4,opt,name=lag_time,json=lagTime,proto3" json:"lag_time,omitempty"`
+	CommitTime       *timestamppb.Timestamp `protobuf:"bytes,5,opt,name=commit_time,json=commitTime,proto3" json:"commit_time,omitempty"`
+	ResumePosition   *Position              `protobuf:"bytes,6,opt,name=resume_position,json=resumePosition,proto3" json:"resume_position,omitempty"`
+	VerbatimPosition *Position              `protobuf:"bytes,7,opt,name=verbatim_position,json=verbatimPosition,proto3" json:"verbatim_position,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *GroupPartition) Reset() {
@@ -1714,6 +1731,13 @@ func (x *GroupPartition) GetCommitTime() *timestamppb.Timestamp {
 func (x *GroupPartition) GetResumePosition() *Position {
 	if x != nil {
 		return x.ResumePosition
+	}
+	return nil
+}
+
+func (x *GroupPartition) GetVerbatimPosition() *Position {
+	if x != nil {
+		return x.VerbatimPosition
 	}
 	return nil
 }
@@ -2033,6 +2057,8 @@ type LeaseGroupRequest struct {
 	Protocol      string                 `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	Rebalancing   bool                   `protobuf:"varint,6,opt,name=rebalancing,proto3" json:"rebalancing,omitempty"`
 	Members       []*LeasedMember        `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
+	Handover      []byte                 `protobuf:"bytes,8,opt,name=handover,proto3" json:"handover,omitempty"`
+	HandoverMs    int32                  `protobuf:"varint,9,opt,name=handover_ms,json=handoverMs,proto3" json:"handover_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2114,6 +2140,20 @@ func (x *LeaseGroupRequest) GetMembers() []*LeasedMember {
 		return x.Members
 	}
 	return nil
+}
+
+func (x *LeaseGroupRequest) GetHandover() []byte {
+	if x != nil {
+		return x.Handover
+	}
+	return nil
+}
+
+func (x *LeaseGroupRequest) GetHandoverMs() int32 {
+	if x != nil {
+		return x.HandoverMs
+	}
+	return 0
 }
 
 type LeasedMember struct {
@@ -2224,6 +2264,7 @@ type LeaseGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Lease         int64                  `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
 	TimeoutMs     int32                  `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	Handover      []byte                 `protobuf:"bytes,3,opt,name=handover,proto3" json:"handover,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2270,6 +2311,109 @@ func (x *LeaseGroupResponse) GetTimeoutMs() int32 {
 		return x.TimeoutMs
 	}
 	return 0
+}
+
+func (x *LeaseGroupResponse) GetHandover() []byte {
+	if x != nil {
+		return x.Handover
+	}
+	return nil
+}
+
+type DeleteGroupOffsetsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	Partitions    []*GroupPosition       `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	Lease         int64                  `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteGroupOffsetsRequest) Reset() {
+	*x = DeleteGroupOffsetsRequest{}
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteGroupOffsetsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteGroupOffsetsRequest) ProtoMessage() {}
+
+func (x *DeleteGroupOffsetsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteGroupOffsetsRequest.ProtoReflect.Descriptor instead.
+func (*DeleteGroupOffsetsRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *DeleteGroupOffsetsRequest) GetGroupId() string {
+	if x != nil {
+		return x.GroupId
+	}
+	return ""
+}
+
+func (x *DeleteGroupOffsetsRequest) GetPartitions() []*GroupPosition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *DeleteGroupOffsetsRequest) GetLease() int64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
+type DeleteGroupOffsetsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeleteGroupOffsetsResponse) Reset() {
+	*x = DeleteGroupOffsetsResponse{}
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeleteGroupOffsetsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeleteGroupOffsetsResponse) ProtoMessage() {}
+
+func (x *DeleteGroupOffsetsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_group_service_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeleteGroupOffsetsResponse.ProtoReflect.Descriptor instead.
+func (*DeleteGroupOffsetsResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_group_service_proto_rawDescGZIP(), []int{30}
 }
 
 var File_taffrail_v1_group_service_proto protoreflect.FileDescriptor
@@ -2355,12 +2499,13 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\abatches\x18\x0f \x03(\v2\x18.taffrail.v1.RecordBatchR\abatches\x128\n" +
 	"\tcommitted\x18\x10 \x03(\v2\x1a.taffrail.v1.GroupPositionR\tcommitted\x122\n" +
 	"\x06sought\x18\x11 \x03(\v2\x1a.taffrail.v1.GroupPositionR\x06soughtB\x12\n" +
-	"\x10_expected_offsetJ\x04\b\x06\x10\x0e\"\x9d\x01\n" +
+	"\x10_expected_offsetJ\x04\b\x06\x10\x0e\"\xb9\x01\n" +
 	"\rCommitRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x128\n" +
 	"\tpositions\x18\x02 \x03(\v2\x1a.taffrail.v1.GroupPositionR\tpositions\x12!\n" +
 	"\fallow_rewind\x18\x03 \x01(\bR\vallowRewind\x12\x14\n" +
-	"\x05lease\x18\x04 \x01(\x03R\x05lease\">\n" +
+	"\x05lease\x18\x04 \x01(\x03R\x05lease\x12\x1a\n" +
+	"\bverbatim\x18\x05 \x01(\bR\bverbatim\">\n" +
 	"\x0eCommitResponse\x12,\n" +
 	"\aresults\x18\x01 \x03(\v2\x12.google.rpc.StatusR\aresults\"\xae\x01\n" +
 	"\x11ListGroupsRequest\x12\x1b\n" +
@@ -2374,7 +2519,7 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x12ListGroupsResponse\x121\n" +
 	"\x06groups\x18\x01 \x03(\v2\x19.taffrail.v1.GroupSummaryR\x06groups\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x12\x14\n" +
-	"\x05topic\x18\x03 \x01(\tR\x05topic\"\xa1\x02\n" +
+	"\x05topic\x18\x03 \x01(\tR\x05topic\"\xcd\x02\n" +
 	"\fGroupSummary\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12*\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x16.taffrail.v1.GroupKindR\x04kind\x12-\n" +
@@ -2382,7 +2527,8 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\fmember_count\x18\x04 \x01(\x05R\vmemberCount\x12.\n" +
 	"\x03lag\x18\x05 \x01(\v2\x1c.taffrail.v1.GroupLagSummaryR\x03lag\x12!\n" +
 	"\flease_holder\x18\x06 \x01(\tR\vleaseHolder\x12%\n" +
-	"\x0elease_protocol\x18\a \x01(\tR\rleaseProtocol\"\xc9\x01\n" +
+	"\x0elease_protocol\x18\a \x01(\tR\rleaseProtocol\x12*\n" +
+	"\x11lease_handed_over\x18\b \x01(\bR\x0fleaseHandedOver\"\xc9\x01\n" +
 	"\x0fGroupLagSummary\x12\x1f\n" +
 	"\vlag_records\x18\x01 \x01(\x03R\n" +
 	"lagRecords\x124\n" +
@@ -2407,7 +2553,7 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\tmember_id\x18\x01 \x01(\tR\bmemberId\x12\x1b\n" +
 	"\tclient_id\x18\x02 \x01(\tR\bclientId\x12\x18\n" +
 	"\aaddress\x18\x03 \x01(\tR\aaddress\x12\x1c\n" +
-	"\tconnected\x18\x04 \x01(\bR\tconnected\"\xce\x02\n" +
+	"\tconnected\x18\x04 \x01(\bR\tconnected\"\x92\x03\n" +
 	"\x0eGroupPartition\x126\n" +
 	"\bposition\x18\x01 \x01(\v2\x1a.taffrail.v1.GroupPositionR\bposition\x12\x1b\n" +
 	"\tmember_id\x18\x02 \x01(\tR\bmemberId\x12$\n" +
@@ -2416,7 +2562,8 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\blag_time\x18\x04 \x01(\v2\x19.google.protobuf.DurationR\alagTime\x12;\n" +
 	"\vcommit_time\x18\x05 \x01(\v2\x1a.google.protobuf.TimestampR\n" +
 	"commitTime\x12>\n" +
-	"\x0fresume_position\x18\x06 \x01(\v2\x15.taffrail.v1.PositionR\x0eresumePositionB\x0e\n" +
+	"\x0fresume_position\x18\x06 \x01(\v2\x15.taffrail.v1.PositionR\x0eresumePosition\x12B\n" +
+	"\x11verbatim_position\x18\a \x01(\v2\x15.taffrail.v1.PositionR\x10verbatimPositionB\x0e\n" +
 	"\f_lag_records\"\xe1\x01\n" +
 	"\x18ResetGroupOffsetsRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x14\n" +
@@ -2437,7 +2584,7 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x12DeleteGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
-	"\x13DeleteGroupResponse\"\xe9\x01\n" +
+	"\x13DeleteGroupResponse\"\xa6\x02\n" +
 	"\x11LeaseGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\tR\x06holder\x12\x14\n" +
@@ -2445,7 +2592,10 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\arelease\x18\x04 \x01(\bR\arelease\x12\x1a\n" +
 	"\bprotocol\x18\x05 \x01(\tR\bprotocol\x12 \n" +
 	"\vrebalancing\x18\x06 \x01(\bR\vrebalancing\x123\n" +
-	"\amembers\x18\a \x03(\v2\x19.taffrail.v1.LeasedMemberR\amembers\"t\n" +
+	"\amembers\x18\a \x03(\v2\x19.taffrail.v1.LeasedMemberR\amembers\x12\x1a\n" +
+	"\bhandover\x18\b \x01(\fR\bhandover\x12\x1f\n" +
+	"\vhandover_ms\x18\t \x01(\x05R\n" +
+	"handoverMs\"t\n" +
 	"\fLeasedMember\x120\n" +
 	"\x06member\x18\x01 \x01(\v2\x18.taffrail.v1.GroupMemberR\x06member\x122\n" +
 	"\x05owned\x18\x02 \x03(\v2\x1c.taffrail.v1.OwnedPartitionsR\x05owned\"G\n" +
@@ -2453,11 +2603,19 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\x05R\n" +
-	"partitions\"I\n" +
+	"partitions\"e\n" +
 	"\x12LeaseGroupResponse\x12\x14\n" +
 	"\x05lease\x18\x01 \x01(\x03R\x05lease\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x02 \x01(\x05R\ttimeoutMs*N\n" +
+	"timeout_ms\x18\x02 \x01(\x05R\ttimeoutMs\x12\x1a\n" +
+	"\bhandover\x18\x03 \x01(\fR\bhandover\"\x88\x01\n" +
+	"\x19DeleteGroupOffsetsRequest\x12\x19\n" +
+	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12:\n" +
+	"\n" +
+	"partitions\x18\x02 \x03(\v2\x1a.taffrail.v1.GroupPositionR\n" +
+	"partitions\x12\x14\n" +
+	"\x05lease\x18\x03 \x01(\x03R\x05lease\"\x1c\n" +
+	"\x1aDeleteGroupOffsetsResponse*N\n" +
 	"\bAssignor\x12\x18\n" +
 	"\x14ASSIGNOR_UNSPECIFIED\x10\x00\x12\x14\n" +
 	"\x10ASSIGNOR_UNIFORM\x10\x01\x12\x12\n" +
@@ -2471,7 +2629,7 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x17GROUP_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11GROUP_STATE_EMPTY\x10\x01\x12\x1b\n" +
 	"\x17GROUP_STATE_REBALANCING\x10\x02\x12\x16\n" +
-	"\x12GROUP_STATE_STABLE\x10\x032\x88\x05\n" +
+	"\x12GROUP_STATE_STABLE\x10\x032\xef\x05\n" +
 	"\fGroupService\x12H\n" +
 	"\aConsume\x12\x1b.taffrail.v1.ConsumeRequest\x1a\x1c.taffrail.v1.ConsumeResponse(\x010\x01\x12?\n" +
 	"\x04Join\x12\x18.taffrail.v1.JoinRequest\x1a\x19.taffrail.v1.JoinResponse(\x010\x01\x12A\n" +
@@ -2482,7 +2640,8 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x11ResetGroupOffsets\x12%.taffrail.v1.ResetGroupOffsetsRequest\x1a&.taffrail.v1.ResetGroupOffsetsResponse\x12P\n" +
 	"\vDeleteGroup\x12\x1f.taffrail.v1.DeleteGroupRequest\x1a .taffrail.v1.DeleteGroupResponse\x12M\n" +
 	"\n" +
-	"LeaseGroup\x12\x1e.taffrail.v1.LeaseGroupRequest\x1a\x1f.taffrail.v1.LeaseGroupResponseB_\n" +
+	"LeaseGroup\x12\x1e.taffrail.v1.LeaseGroupRequest\x1a\x1f.taffrail.v1.LeaseGroupResponse\x12e\n" +
+	"\x12DeleteGroupOffsets\x12&.taffrail.v1.DeleteGroupOffsetsRequest\x1a'.taffrail.v1.DeleteGroupOffsetsResponseB_\n" +
 	"\x12io.taffrail.api.v1B\x11GroupServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\vTaffrail.V1b\x06proto3"
 
 var (
@@ -2498,53 +2657,55 @@ func file_taffrail_v1_group_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_group_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_taffrail_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_taffrail_v1_group_service_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_taffrail_v1_group_service_proto_goTypes = []any{
-	(Assignor)(0),                     // 0: taffrail.v1.Assignor
-	(GroupKind)(0),                    // 1: taffrail.v1.GroupKind
-	(GroupState)(0),                   // 2: taffrail.v1.GroupState
-	(*GroupPosition)(nil),             // 3: taffrail.v1.GroupPosition
-	(*Membership)(nil),                // 4: taffrail.v1.Membership
-	(*JoinRequest)(nil),               // 5: taffrail.v1.JoinRequest
-	(*JoinResponse)(nil),              // 6: taffrail.v1.JoinResponse
-	(*Joined)(nil),                    // 7: taffrail.v1.Joined
-	(*AssignmentChanges)(nil),         // 8: taffrail.v1.AssignmentChanges
-	(*ConsumeRequest)(nil),            // 9: taffrail.v1.ConsumeRequest
-	(*TopicReader)(nil),               // 10: taffrail.v1.TopicReader
-	(*ConsumeOpen)(nil),               // 11: taffrail.v1.ConsumeOpen
-	(*ConsumeResponse)(nil),           // 12: taffrail.v1.ConsumeResponse
-	(*CommitRequest)(nil),             // 13: taffrail.v1.CommitRequest
-	(*CommitResponse)(nil),            // 14: taffrail.v1.CommitResponse
-	(*ListGroupsRequest)(nil),         // 15: taffrail.v1.ListGroupsRequest
-	(*ListGroupsResponse)(nil),        // 16: taffrail.v1.ListGroupsResponse
-	(*GroupSummary)(nil),              // 17: taffrail.v1.GroupSummary
-	(*GroupLagSummary)(nil),           // 18: taffrail.v1.GroupLagSummary
-	(*DescribeGroupRequest)(nil),      // 19: taffrail.v1.DescribeGroupRequest
-	(*DescribeGroupResponse)(nil),     // 20: taffrail.v1.DescribeGroupResponse
-	(*GroupMember)(nil),               // 21: taffrail.v1.GroupMember
-	(*GroupPartition)(nil),            // 22: taffrail.v1.GroupPartition
-	(*ResetGroupOffsetsRequest)(nil),  // 23: taffrail.v1.ResetGroupOffsetsRequest
-	(*ResetGroupOffsetsResponse)(nil), // 24: taffrail.v1.ResetGroupOffsetsResponse
-	(*ResetResult)(nil),               // 25: taffrail.v1.ResetResult
-	(*DeleteGroupRequest)(nil),        // 26: taffrail.v1.DeleteGroupRequest
-	(*DeleteGroupResponse)(nil),       // 27: taffrail.v1.DeleteGroupResponse
-	(*LeaseGroupRequest)(nil),         // 28: taffrail.v1.LeaseGroupRequest
-	(*LeasedMember)(nil),              // 29: taffrail.v1.LeasedMember
-	(*OwnedPartitions)(nil),           // 30: taffrail.v1.OwnedPartitions
-	(*LeaseGroupResponse)(nil),        // 31: taffrail.v1.LeaseGroupResponse
-	(*Position)(nil),                  // 32: taffrail.v1.Position
-	(*StartPosition)(nil),             // 33: taffrail.v1.StartPosition
-	(Delivery)(0),                     // 34: taffrail.v1.Delivery
-	(Compression)(0),                  // 35: taffrail.v1.Compression
-	(*ConsumedRecord)(nil),            // 36: taffrail.v1.ConsumedRecord
-	(*RecordBatch)(nil),               // 37: taffrail.v1.RecordBatch
-	(*status.Status)(nil),             // 38: google.rpc.Status
-	(*durationpb.Duration)(nil),       // 39: google.protobuf.Duration
-	(*timestamppb.Timestamp)(nil),     // 40: google.protobuf.Timestamp
+	(Assignor)(0),                      // 0: taffrail.v1.Assignor
+	(GroupKind)(0),                     // 1: taffrail.v1.GroupKind
+	(GroupState)(0),                    // 2: taffrail.v1.GroupState
+	(*GroupPosition)(nil),              // 3: taffrail.v1.GroupPosition
+	(*Membership)(nil),                 // 4: taffrail.v1.Membership
+	(*JoinRequest)(nil),                // 5: taffrail.v1.JoinRequest
+	(*JoinResponse)(nil),               // 6: taffrail.v1.JoinResponse
+	(*Joined)(nil),                     // 7: taffrail.v1.Joined
+	(*AssignmentChanges)(nil),          // 8: taffrail.v1.AssignmentChanges
+	(*ConsumeRequest)(nil),             // 9: taffrail.v1.ConsumeRequest
+	(*TopicReader)(nil),                // 10: taffrail.v1.TopicReader
+	(*ConsumeOpen)(nil),                // 11: taffrail.v1.ConsumeOpen
+	(*ConsumeResponse)(nil),            // 12: taffrail.v1.ConsumeResponse
+	(*CommitRequest)(nil),              // 13: taffrail.v1.CommitRequest
+	(*CommitResponse)(nil),             // 14: taffrail.v1.CommitResponse
+	(*ListGroupsRequest)(nil),          // 15: taffrail.v1.ListGroupsRequest
+	(*ListGroupsResponse)(nil),         // 16: taffrail.v1.ListGroupsResponse
+	(*GroupSummary)(nil),               // 17: taffrail.v1.GroupSummary
+	(*GroupLagSummary)(nil),            // 18: taffrail.v1.GroupLagSummary
+	(*DescribeGroupRequest)(nil),       // 19: taffrail.v1.DescribeGroupRequest
+	(*DescribeGroupResponse)(nil),      // 20: taffrail.v1.DescribeGroupResponse
+	(*GroupMember)(nil),                // 21: taffrail.v1.GroupMember
+	(*GroupPartition)(nil),             // 22: taffrail.v1.GroupPartition
+	(*ResetGroupOffsetsRequest)(nil),   // 23: taffrail.v1.ResetGroupOffsetsRequest
+	(*ResetGroupOffsetsResponse)(nil),  // 24: taffrail.v1.ResetGroupOffsetsResponse
+	(*ResetResult)(nil),                // 25: taffrail.v1.ResetResult
+	(*DeleteGroupRequest)(nil),         // 26: taffrail.v1.DeleteGroupRequest
+	(*DeleteGroupResponse)(nil),        // 27: taffrail.v1.DeleteGroupResponse
+	(*LeaseGroupRequest)(nil),          // 28: taffrail.v1.LeaseGroupRequest
+	(*LeasedMember)(nil),               // 29: taffrail.v1.LeasedMember
+	(*OwnedPartitions)(nil),            // 30: taffrail.v1.OwnedPartitions
+	(*LeaseGroupResponse)(nil),         // 31: taffrail.v1.LeaseGroupResponse
+	(*DeleteGroupOffsetsRequest)(nil),  // 32: taffrail.v1.DeleteGroupOffsetsRequest
+	(*DeleteGroupOffsetsResponse)(nil), // 33: taffrail.v1.DeleteGroupOffsetsResponse
+	(*Position)(nil),                   // 34: taffrail.v1.Position
+	(*StartPosition)(nil),              // 35: taffrail.v1.StartPosition
+	(Delivery)(0),                      // 36: taffrail.v1.Delivery
+	(Compression)(0),                   // 37: taffrail.v1.Compression
+	(*ConsumedRecord)(nil),             // 38: taffrail.v1.ConsumedRecord
+	(*RecordBatch)(nil),                // 39: taffrail.v1.RecordBatch
+	(*status.Status)(nil),              // 40: google.rpc.Status
+	(*durationpb.Duration)(nil),        // 41: google.protobuf.Duration
+	(*timestamppb.Timestamp)(nil),      // 42: google.protobuf.Timestamp
 }
 var file_taffrail_v1_group_service_proto_depIdxs = []int32{
-	32, // 0: taffrail.v1.GroupPosition.position:type_name -> taffrail.v1.Position
-	33, // 1: taffrail.v1.Membership.start:type_name -> taffrail.v1.StartPosition
+	34, // 0: taffrail.v1.GroupPosition.position:type_name -> taffrail.v1.Position
+	35, // 1: taffrail.v1.Membership.start:type_name -> taffrail.v1.StartPosition
 	0,  // 2: taffrail.v1.Membership.assignor:type_name -> taffrail.v1.Assignor
 	3,  // 3: taffrail.v1.Membership.owned:type_name -> taffrail.v1.GroupPosition
 	4,  // 4: taffrail.v1.JoinRequest.open:type_name -> taffrail.v1.Membership
@@ -2561,61 +2722,65 @@ var file_taffrail_v1_group_service_proto_depIdxs = []int32{
 	3,  // 15: taffrail.v1.ConsumeRequest.resumed:type_name -> taffrail.v1.GroupPosition
 	3,  // 16: taffrail.v1.ConsumeRequest.seek:type_name -> taffrail.v1.GroupPosition
 	3,  // 17: taffrail.v1.ConsumeRequest.consumed:type_name -> taffrail.v1.GroupPosition
-	33, // 18: taffrail.v1.TopicReader.start:type_name -> taffrail.v1.StartPosition
+	35, // 18: taffrail.v1.TopicReader.start:type_name -> taffrail.v1.StartPosition
 	3,  // 19: taffrail.v1.TopicReader.positions:type_name -> taffrail.v1.GroupPosition
 	4,  // 20: taffrail.v1.ConsumeOpen.membership:type_name -> taffrail.v1.Membership
-	34, // 21: taffrail.v1.ConsumeOpen.delivery:type_name -> taffrail.v1.Delivery
-	35, // 22: taffrail.v1.ConsumeOpen.accept_compression:type_name -> taffrail.v1.Compression
+	36, // 21: taffrail.v1.ConsumeOpen.delivery:type_name -> taffrail.v1.Delivery
+	37, // 22: taffrail.v1.ConsumeOpen.accept_compression:type_name -> taffrail.v1.Compression
 	10, // 23: taffrail.v1.ConsumeOpen.reader:type_name -> taffrail.v1.TopicReader
 	3,  // 24: taffrail.v1.ConsumeResponse.next:type_name -> taffrail.v1.GroupPosition
 	7,  // 25: taffrail.v1.ConsumeResponse.joined:type_name -> taffrail.v1.Joined
 	8,  // 26: taffrail.v1.ConsumeResponse.changes:type_name -> taffrail.v1.AssignmentChanges
-	36, // 27: taffrail.v1.ConsumeResponse.records:type_name -> taffrail.v1.ConsumedRecord
-	37, // 28: taffrail.v1.ConsumeResponse.batches:type_name -> taffrail.v1.RecordBatch
+	38, // 27: taffrail.v1.ConsumeResponse.records:type_name -> taffrail.v1.ConsumedRecord
+	39, // 28: taffrail.v1.ConsumeResponse.batches:type_name -> taffrail.v1.RecordBatch
 	3,  // 29: taffrail.v1.ConsumeResponse.committed:type_name -> taffrail.v1.GroupPosition
 	3,  // 30: taffrail.v1.ConsumeResponse.sought:type_name -> taffrail.v1.GroupPosition
 	3,  // 31: taffrail.v1.CommitRequest.positions:type_name -> taffrail.v1.GroupPosition
-	38, // 32: taffrail.v1.CommitResponse.results:type_name -> google.rpc.Status
+	40, // 32: taffrail.v1.CommitResponse.results:type_name -> google.rpc.Status
 	17, // 33: taffrail.v1.ListGroupsResponse.groups:type_name -> taffrail.v1.GroupSummary
 	1,  // 34: taffrail.v1.GroupSummary.kind:type_name -> taffrail.v1.GroupKind
 	2,  // 35: taffrail.v1.GroupSummary.state:type_name -> taffrail.v1.GroupState
 	18, // 36: taffrail.v1.GroupSummary.lag:type_name -> taffrail.v1.GroupLagSummary
-	39, // 37: taffrail.v1.GroupLagSummary.lag_time:type_name -> google.protobuf.Duration
+	41, // 37: taffrail.v1.GroupLagSummary.lag_time:type_name -> google.protobuf.Duration
 	17, // 38: taffrail.v1.DescribeGroupResponse.group:type_name -> taffrail.v1.GroupSummary
 	21, // 39: taffrail.v1.DescribeGroupResponse.members:type_name -> taffrail.v1.GroupMember
 	22, // 40: taffrail.v1.DescribeGroupResponse.partitions:type_name -> taffrail.v1.GroupPartition
 	3,  // 41: taffrail.v1.GroupPartition.position:type_name -> taffrail.v1.GroupPosition
-	39, // 42: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
-	40, // 43: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
-	32, // 44: taffrail.v1.GroupPartition.resume_position:type_name -> taffrail.v1.Position
-	33, // 45: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
-	25, // 46: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
-	3,  // 47: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
-	38, // 48: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
-	29, // 49: taffrail.v1.LeaseGroupRequest.members:type_name -> taffrail.v1.LeasedMember
-	21, // 50: taffrail.v1.LeasedMember.member:type_name -> taffrail.v1.GroupMember
-	30, // 51: taffrail.v1.LeasedMember.owned:type_name -> taffrail.v1.OwnedPartitions
-	9,  // 52: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
-	5,  // 53: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
-	13, // 54: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
-	15, // 55: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
-	19, // 56: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
-	23, // 57: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
-	26, // 58: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
-	28, // 59: taffrail.v1.GroupService.LeaseGroup:input_type -> taffrail.v1.LeaseGroupRequest
-	12, // 60: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
-	6,  // 61: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
-	14, // 62: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
-	16, // 63: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
-	20, // 64: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
-	24, // 65: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
-	27, // 66: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
-	31, // 67: taffrail.v1.GroupService.LeaseGroup:output_type -> taffrail.v1.LeaseGroupResponse
-	60, // [60:68] is the sub-list for method output_type
-	52, // [52:60] is the sub-list for method input_type
-	52, // [52:52] is the sub-list for extension type_name
-	52, // [52:52] is the sub-list for extension extendee
-	0,  // [0:52] is the sub-list for field type_name
+	41, // 42: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
+	42, // 43: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
+	34, // 44: taffrail.v1.GroupPartition.resume_position:type_name -> taffrail.v1.Position
+	34, // 45: taffrail.v1.GroupPartition.verbatim_position:type_name -> taffrail.v1.Position
+	35, // 46: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
+	25, // 47: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
+	3,  // 48: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
+	40, // 49: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
+	29, // 50: taffrail.v1.LeaseGroupRequest.members:type_name -> taffrail.v1.LeasedMember
+	21, // 51: taffrail.v1.LeasedMember.member:type_name -> taffrail.v1.GroupMember
+	30, // 52: taffrail.v1.LeasedMember.owned:type_name -> taffrail.v1.OwnedPartitions
+	3,  // 53: taffrail.v1.DeleteGroupOffsetsRequest.partitions:type_name -> taffrail.v1.GroupPosition
+	9,  // 54: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
+	5,  // 55: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
+	13, // 56: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
+	15, // 57: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
+	19, // 58: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
+	23, // 59: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
+	26, // 60: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
+	28, // 61: taffrail.v1.GroupService.LeaseGroup:input_type -> taffrail.v1.LeaseGroupRequest
+	32, // 62: taffrail.v1.GroupService.DeleteGroupOffsets:input_type -> taffrail.v1.DeleteGroupOffsetsRequest
+	12, // 63: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
+	6,  // 64: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
+	14, // 65: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
+	16, // 66: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
+	20, // 67: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
+	24, // 68: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
+	27, // 69: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
+	31, // 70: taffrail.v1.GroupService.LeaseGroup:output_type -> taffrail.v1.LeaseGroupResponse
+	33, // 71: taffrail.v1.GroupService.DeleteGroupOffsets:output_type -> taffrail.v1.DeleteGroupOffsetsResponse
+	63, // [63:72] is the sub-list for method output_type
+	54, // [54:63] is the sub-list for method input_type
+	54, // [54:54] is the sub-list for extension type_name
+	54, // [54:54] is the sub-list for extension extendee
+	0,  // [0:54] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_group_service_proto_init() }
@@ -2638,7 +2803,7 @@ func file_taffrail_v1_group_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_group_service_proto_rawDesc), len(file_taffrail_v1_group_service_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,14 +19,15 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	GroupService_Consume_FullMethodName           = "/taffrail.v1.GroupService/Consume"
-	GroupService_Join_FullMethodName              = "/taffrail.v1.GroupService/Join"
-	GroupService_Commit_FullMethodName            = "/taffrail.v1.GroupService/Commit"
-	GroupService_ListGroups_FullMethodName        = "/taffrail.v1.GroupService/ListGroups"
-	GroupService_DescribeGroup_FullMethodName     = "/taffrail.v1.GroupService/DescribeGroup"
-	GroupService_ResetGroupOffsets_FullMethodName = "/taffrail.v1.GroupService/ResetGroupOffsets"
-	GroupService_DeleteGroup_FullMethodName       = "/taffrail.v1.GroupService/DeleteGroup"
-	GroupService_LeaseGroup_FullMethodName        = "/taffrail.v1.GroupService/LeaseGroup"
+	GroupService_Consume_FullMethodName            = "/taffrail.v1.GroupService/Consume"
+	GroupService_Join_FullMethodName               = "/taffrail.v1.GroupService/Join"
+	GroupService_Commit_FullMethodName             = "/taffrail.v1.GroupService/Commit"
+	GroupService_ListGroups_FullMethodName         = "/taffrail.v1.GroupService/ListGroups"
+	GroupService_DescribeGroup_FullMethodName      = "/taffrail.v1.GroupService/DescribeGroup"
+	GroupService_ResetGroupOffsets_FullMethodName  = "/taffrail.v1.GroupService/ResetGroupOffsets"
+	GroupService_DeleteGroup_FullMethodName        = "/taffrail.v1.GroupService/DeleteGroup"
+	GroupService_LeaseGroup_FullMethodName         = "/taffrail.v1.GroupService/LeaseGroup"
+	GroupService_DeleteGroupOffsets_FullMethodName = "/taffrail.v1.GroupService/DeleteGroupOffsets"
 )
 
 // GroupServiceClient is the client API for GroupService service.
@@ -41,6 +42,7 @@ type GroupServiceClient interface {
 	ResetGroupOffsets(ctx context.Context, in *ResetGroupOffsetsRequest, opts ...grpc.CallOption) (*ResetGroupOffsetsResponse, error)
 	DeleteGroup(ctx context.Context, in *DeleteGroupRequest, opts ...grpc.CallOption) (*DeleteGroupResponse, error)
 	LeaseGroup(ctx context.Context, in *LeaseGroupRequest, opts ...grpc.CallOption) (*LeaseGroupResponse, error)
+	DeleteGroupOffsets(ctx context.Context, in *DeleteGroupOffsetsRequest, opts ...grpc.CallOption) (*DeleteGroupOffsetsResponse, error)
 }
 
 type groupServiceClient struct {
@@ -137,6 +139,16 @@ func (c *groupServiceClient) LeaseGroup(ctx context.Context, in *LeaseGroupReque
 	return out, nil
 }
 
+func (c *groupServiceClient) DeleteGroupOffsets(ctx context.Context, in *DeleteGroupOffsetsRequest, opts ...grpc.CallOption) (*DeleteGroupOffsetsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(DeleteGroupOffsetsResponse)
+	err := c.cc.Invoke(ctx, GroupService_DeleteGroupOffsets_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // GroupServiceServer is the server API for GroupService service.
 // All implementations must embed UnimplementedGroupServiceServer
 // for forward compatibility.
@@ -149,6 +161,7 @@ type GroupServiceServer interface {
 	ResetGroupOffsets(context.Context, *ResetGroupOffsetsRequest) (*ResetGroupOffsetsResponse, error)
 	DeleteGroup(context.Context, *DeleteGroupRequest) (*DeleteGroupResponse, error)
 	LeaseGroup(context.Context, *LeaseGroupRequest) (*LeaseGroupResponse, error)
+	DeleteGroupOffsets(context.Context, *DeleteGroupOffsetsRequest) (*DeleteGroupOffsetsResponse, error)
 	mustEmbedUnimplementedGroupServiceServer()
 }
 
@@ -182,6 +195,9 @@ func (UnimplementedGroupServiceServer) DeleteGroup(context.Context, *DeleteGroup
 }
 func (UnimplementedGroupServiceServer) LeaseGroup(context.Context, *LeaseGroupRequest) (*LeaseGroupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method LeaseGroup not implemented")
+}
+func (UnimplementedGroupServiceServer) DeleteGroupOffsets(context.Context, *DeleteGroupOffsetsRequest) (*DeleteGroupOffsetsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method DeleteGroupOffsets not implemented")
 }
 func (UnimplementedGroupServiceServer) mustEmbedUnimplementedGroupServiceServer() {}
 func (UnimplementedGroupServiceServer) testEmbeddedByValue()                      {}
@@ -326,6 +342,24 @@ func _GroupService_LeaseGroup_Handler(srv interface{}, ctx context.Context, dec 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _GroupService_DeleteGroupOffsets_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(DeleteGroupOffsetsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(GroupServiceServer).DeleteGroupOffsets(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: GroupService_DeleteGroupOffsets_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(GroupServiceServer).DeleteGroupOffsets(ctx, req.(*DeleteGroupOffsetsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // GroupService_ServiceDesc is the grpc.ServiceDesc for GroupService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -356,6 +390,10 @@ var GroupService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "LeaseGroup",
 			Handler:    _GroupService_LeaseGroup_Handler,
+		},
+		{
+			MethodName: "DeleteGroupOffsets",
+			Handler:    _GroupService_DeleteGroupOffsets_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -441,6 +441,7 @@ type ProduceRequest struct {
 	BaseSequence       *int32                 `protobuf:"varint,4,opt,name=base_sequence,json=baseSequence,proto3,oneof" json:"base_sequence,omitempty"`
 	Traceparent        string                 `protobuf:"bytes,6,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	Tracestate         string                 `protobuf:"bytes,7,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
+	AnyFirstSequence   bool                   `protobuf:"varint,8,opt,name=any_first_sequence,json=anyFirstSequence,proto3" json:"any_first_sequence,omitempty"`
 	Records            []*NewRecord           `protobuf:"bytes,14,rep,name=records,proto3" json:"records,omitempty"`
 	Batches            []*RecordBatch         `protobuf:"bytes,15,rep,name=batches,proto3" json:"batches,omitempty"`
 	Parts              []*ProduceRequest      `protobuf:"bytes,16,rep,name=parts,proto3" json:"parts,omitempty"`
@@ -518,6 +519,13 @@ func (x *ProduceRequest) GetTracestate() string {
 		return x.Tracestate
 	}
 	return ""
+}
+
+func (x *ProduceRequest) GetAnyFirstSequence() bool {
+	if x != nil {
+		return x.AnyFirstSequence
+	}
+	return false
 }
 
 func (x *ProduceRequest) GetRecords() []*NewRecord {
@@ -2355,9 +2363,10 @@ type OffsetQuery struct {
 	//	*OffsetQuery_EndOfEpoch
 	//	*OffsetQuery_HighestTimestamp
 	//	*OffsetQuery_RecordsBefore
-	At            isOffsetQuery_At `protobuf_oneof:"at"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	At              isOffsetQuery_At `protobuf_oneof:"at"`
+	IncludeLogStart bool             `protobuf:"varint,11,opt,name=include_log_start,json=includeLogStart,proto3" json:"include_log_start,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *OffsetQuery) Reset() {
@@ -2477,6 +2486,13 @@ func (x *OffsetQuery) GetRecordsBefore() *RecordsBefore {
 		}
 	}
 	return nil
+}
+
+func (x *OffsetQuery) GetIncludeLogStart() bool {
+	if x != nil {
+		return x.IncludeLogStart
+	}
+	return false
 }
 
 type isOffsetQuery_At interface {
@@ -2616,15 +2632,16 @@ func (x *ListOffsetsResponse) GetResults() []*OffsetResult {
 }
 
 type OffsetResult struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
-	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
-	Position      *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
-	TimestampMs   *int64                 `protobuf:"varint,4,opt,name=timestamp_ms,json=timestampMs,proto3,oneof" json:"timestamp_ms,omitempty"`
-	TopicId       string                 `protobuf:"bytes,5,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
-	Error         *status.Status         `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Topic          string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Partition      int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Position       *Position              `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	TimestampMs    *int64                 `protobuf:"varint,4,opt,name=timestamp_ms,json=timestampMs,proto3,oneof" json:"timestamp_ms,omitempty"`
+	TopicId        string                 `protobuf:"bytes,5,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
+	Error          *status.Status         `protobuf:"bytes,6,opt,name=error,proto3" json:"error,omitempty"`
+	LogStartOffset int64                  `protobuf:"varint,7,opt,name=log_start_offset,json=logStartOffset,proto3" json:"log_start_offset,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *OffsetResult) Reset() {
@@ -2697,6 +2714,13 @@ func (x *OffsetResult) GetError() *status.Status {
 		return x.Error
 	}
 	return nil
+}
+
+func (x *OffsetResult) GetLogStartOffset() int64 {
+	if x != nil {
+		return x.LogStartOffset
+	}
+	return 0
 }
 
 type InitProducerRequest struct {
@@ -2820,11 +2844,12 @@ func (x *InitProducerResponse) GetCursor() []byte {
 }
 
 type WatchTopicsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Topics        []string               `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
-	ClientRack    string                 `protobuf:"bytes,2,opt,name=client_rack,json=clientRack,proto3" json:"client_rack,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	Topics          []string               `protobuf:"bytes,1,rep,name=topics,proto3" json:"topics,omitempty"`
+	ClientRack      string                 `protobuf:"bytes,2,opt,name=client_rack,json=clientRack,proto3" json:"client_rack,omitempty"`
+	IncludeReplicas bool                   `protobuf:"varint,3,opt,name=include_replicas,json=includeReplicas,proto3" json:"include_replicas,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *WatchTopicsRequest) Reset() {
@@ -2871,6 +2896,13 @@ func (x *WatchTopicsRequest) GetClientRack() string {
 	return ""
 }
 
+func (x *WatchTopicsRequest) GetIncludeReplicas() bool {
+	if x != nil {
+		return x.IncludeReplicas
+	}
+	return false
+}
+
 type WatchTopicsResponse struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	ClusterId        string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
@@ -2880,6 +2912,7 @@ type WatchTopicsResponse struct {
 	Brokers          []*BrokerAddress       `protobuf:"bytes,5,rep,name=brokers,proto3" json:"brokers,omitempty"`
 	RemovedBrokerIds []int32                `protobuf:"varint,6,rep,packed,name=removed_broker_ids,json=removedBrokerIds,proto3" json:"removed_broker_ids,omitempty"`
 	DeniedTopics     []string               `protobuf:"bytes,7,rep,name=denied_topics,json=deniedTopics,proto3" json:"denied_topics,omitempty"`
+	FeatureLevel     int32                  `protobuf:"varint,8,opt,name=feature_level,json=featureLevel,proto3" json:"feature_level,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -2961,6 +2994,13 @@ func (x *WatchTopicsResponse) GetDeniedTopics() []string {
 		return x.DeniedTopics
 	}
 	return nil
+}
+
+func (x *WatchTopicsResponse) GetFeatureLevel() int32 {
+	if x != nil {
+		return x.FeatureLevel
+	}
+	return 0
 }
 
 type MetadataVersion struct {
@@ -3089,6 +3129,8 @@ type PartitionLeader struct {
 	LeaderId         *int32                 `protobuf:"varint,2,opt,name=leader_id,json=leaderId,proto3,oneof" json:"leader_id,omitempty"`
 	LeaderEpoch      int32                  `protobuf:"varint,3,opt,name=leader_epoch,json=leaderEpoch,proto3" json:"leader_epoch,omitempty"`
 	NearbyFollowerId *int32                 `protobuf:"varint,4,opt,name=nearby_follower_id,json=nearbyFollowerId,proto3,oneof" json:"nearby_follower_id,omitempty"`
+	ReplicaIds       []int32                `protobuf:"varint,5,rep,packed,name=replica_ids,json=replicaIds,proto3" json:"replica_ids,omitempty"`
+	Isr              []int32                `protobuf:"varint,6,rep,packed,name=isr,proto3" json:"isr,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -3151,11 +3193,26 @@ func (x *PartitionLeader) GetNearbyFollowerId() int32 {
 	return 0
 }
 
+func (x *PartitionLeader) GetReplicaIds() []int32 {
+	if x != nil {
+		return x.ReplicaIds
+	}
+	return nil
+}
+
+func (x *PartitionLeader) GetIsr() []int32 {
+	if x != nil {
+		return x.Isr
+	}
+	return nil
+}
+
 type BrokerAddress struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	BrokerId      int32                  `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
 	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
 	Rack          string                 `protobuf:"bytes,3,opt,name=rack,proto3" json:"rack,omitempty"`
+	KafkaAddress  string                 `protobuf:"bytes,4,opt,name=kafka_address,json=kafkaAddress,proto3" json:"kafka_address,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3211,6 +3268,13 @@ func (x *BrokerAddress) GetRack() string {
 	return ""
 }
 
+func (x *BrokerAddress) GetKafkaAddress() string {
+	if x != nil {
+		return x.KafkaAddress
+	}
+	return ""
+}
+
 var File_taffrail_v1_log_service_proto protoreflect.FileDescriptor
 
 const file_taffrail_v1_log_service_proto_rawDesc = "" +
@@ -3227,7 +3291,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\bPosition\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12&\n" +
 	"\fleader_epoch\x18\x02 \x01(\x05H\x00R\vleaderEpoch\x88\x01\x01B\x0f\n" +
-	"\r_leader_epoch\"\xb9\x03\n" +
+	"\r_leader_epoch\"\xe7\x03\n" +
 	"\x0eProduceRequest\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\rR\x04slot\x12,\n" +
 	"\x04open\x18\x02 \x01(\v2\x18.taffrail.v1.ProduceOpenR\x04open\x125\n" +
@@ -3236,7 +3300,8 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\vtraceparent\x18\x06 \x01(\tR\vtraceparent\x12\x1e\n" +
 	"\n" +
 	"tracestate\x18\a \x01(\tR\n" +
-	"tracestate\x120\n" +
+	"tracestate\x12,\n" +
+	"\x12any_first_sequence\x18\b \x01(\bR\x10anyFirstSequence\x120\n" +
 	"\arecords\x18\x0e \x03(\v2\x16.taffrail.v1.NewRecordR\arecords\x122\n" +
 	"\abatches\x18\x0f \x03(\v2\x18.taffrail.v1.RecordBatchR\abatches\x121\n" +
 	"\x05parts\x18\x10 \x03(\v2\x1b.taffrail.v1.ProduceRequestR\x05partsB\x17\n" +
@@ -3430,7 +3495,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x12ListOffsetsRequest\x122\n" +
 	"\aqueries\x18\x01 \x03(\v2\x18.taffrail.v1.OffsetQueryR\aqueries\x124\n" +
 	"\tisolation\x18\x02 \x01(\x0e2\x16.taffrail.v1.IsolationR\tisolation\x12.\n" +
-	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\xa1\x03\n" +
+	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\xcd\x03\n" +
 	"\vOffsetQuery\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x19\n" +
@@ -3443,21 +3508,23 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"endOfEpoch\x12-\n" +
 	"\x11highest_timestamp\x18\t \x01(\bH\x00R\x10highestTimestamp\x12C\n" +
 	"\x0erecords_before\x18\n" +
-	" \x01(\v2\x1a.taffrail.v1.RecordsBeforeH\x00R\rrecordsBeforeB\x04\n" +
+	" \x01(\v2\x1a.taffrail.v1.RecordsBeforeH\x00R\rrecordsBefore\x12*\n" +
+	"\x11include_log_start\x18\v \x01(\bR\x0fincludeLogStartB\x04\n" +
 	"\x02atB\x0f\n" +
 	"\r_leader_epoch\"=\n" +
 	"\rRecordsBefore\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x14\n" +
 	"\x05count\x18\x02 \x01(\x03R\x05count\"J\n" +
 	"\x13ListOffsetsResponse\x123\n" +
-	"\aresults\x18\x01 \x03(\v2\x19.taffrail.v1.OffsetResultR\aresults\"\xf3\x01\n" +
+	"\aresults\x18\x01 \x03(\v2\x19.taffrail.v1.OffsetResultR\aresults\"\x9d\x02\n" +
 	"\fOffsetResult\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x121\n" +
 	"\bposition\x18\x03 \x01(\v2\x15.taffrail.v1.PositionR\bposition\x12&\n" +
 	"\ftimestamp_ms\x18\x04 \x01(\x03H\x00R\vtimestampMs\x88\x01\x01\x12\x19\n" +
 	"\btopic_id\x18\x05 \x01(\tR\atopicId\x12(\n" +
-	"\x05error\x18\x06 \x01(\v2\x12.google.rpc.StatusR\x05errorB\x0f\n" +
+	"\x05error\x18\x06 \x01(\v2\x12.google.rpc.StatusR\x05error\x12(\n" +
+	"\x10log_start_offset\x18\a \x01(\x03R\x0elogStartOffsetB\x0f\n" +
 	"\r_timestamp_ms\"\xa0\x01\n" +
 	"\x13InitProducerRequest\x12$\n" +
 	"\vproducer_id\x18\x01 \x01(\x03H\x00R\n" +
@@ -3470,11 +3537,12 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\vproducer_id\x18\x01 \x01(\x03R\n" +
 	"producerId\x12%\n" +
 	"\x0eproducer_epoch\x18\x02 \x01(\x05R\rproducerEpoch\x12\x16\n" +
-	"\x06cursor\x18\x03 \x01(\fR\x06cursor\"M\n" +
+	"\x06cursor\x18\x03 \x01(\fR\x06cursor\"x\n" +
 	"\x12WatchTopicsRequest\x12\x16\n" +
 	"\x06topics\x18\x01 \x03(\tR\x06topics\x12\x1f\n" +
 	"\vclient_rack\x18\x02 \x01(\tR\n" +
-	"clientRack\"\xcf\x02\n" +
+	"clientRack\x12)\n" +
+	"\x10include_replicas\x18\x03 \x01(\bR\x0fincludeReplicas\"\xf4\x02\n" +
 	"\x13WatchTopicsResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x126\n" +
@@ -3483,7 +3551,8 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x0eunknown_topics\x18\x04 \x03(\tR\runknownTopics\x124\n" +
 	"\abrokers\x18\x05 \x03(\v2\x1a.taffrail.v1.BrokerAddressR\abrokers\x12,\n" +
 	"\x12removed_broker_ids\x18\x06 \x03(\x05R\x10removedBrokerIds\x12#\n" +
-	"\rdenied_topics\x18\a \x03(\tR\fdeniedTopics\";\n" +
+	"\rdenied_topics\x18\a \x03(\tR\fdeniedTopics\x12#\n" +
+	"\rfeature_level\x18\b \x01(\x05R\ffeatureLevel\";\n" +
 	"\x0fMetadataVersion\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x03R\x04term\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x03R\x05index\"\xb9\x01\n" +
@@ -3493,19 +3562,23 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\vpartitioner\x18\x03 \x01(\x0e2\x18.taffrail.v1.PartitionerR\vpartitioner\x12<\n" +
 	"\n" +
 	"partitions\x18\x04 \x03(\v2\x1c.taffrail.v1.PartitionLeaderR\n" +
-	"partitions\"\xcc\x01\n" +
+	"partitions\"\xff\x01\n" +
 	"\x0fPartitionLeader\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12 \n" +
 	"\tleader_id\x18\x02 \x01(\x05H\x00R\bleaderId\x88\x01\x01\x12!\n" +
 	"\fleader_epoch\x18\x03 \x01(\x05R\vleaderEpoch\x121\n" +
-	"\x12nearby_follower_id\x18\x04 \x01(\x05H\x01R\x10nearbyFollowerId\x88\x01\x01B\f\n" +
+	"\x12nearby_follower_id\x18\x04 \x01(\x05H\x01R\x10nearbyFollowerId\x88\x01\x01\x12\x1f\n" +
+	"\vreplica_ids\x18\x05 \x03(\x05R\n" +
+	"replicaIds\x12\x10\n" +
+	"\x03isr\x18\x06 \x03(\x05R\x03isrB\f\n" +
 	"\n" +
 	"_leader_idB\x15\n" +
-	"\x13_nearby_follower_id\"Z\n" +
+	"\x13_nearby_follower_id\"\x7f\n" +
 	"\rBrokerAddress\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
-	"\x04rack\x18\x03 \x01(\tR\x04rack*;\n" +
+	"\x04rack\x18\x03 \x01(\tR\x04rack\x12#\n" +
+	"\rkafka_address\x18\x04 \x01(\tR\fkafkaAddress*;\n" +
 	"\x04Acks\x12\x14\n" +
 	"\x10ACKS_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bACKS_ALL\x10\x01\x12\x0f\n" +

@@ -47,6 +47,7 @@ class EndpointKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     ENDPOINT_KIND_API: _ClassVar[EndpointKind]
     ENDPOINT_KIND_RAFT: _ClassVar[EndpointKind]
     ENDPOINT_KIND_HTTP: _ClassVar[EndpointKind]
+    ENDPOINT_KIND_KAFKA: _ClassVar[EndpointKind]
 
 class DirectoryState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -118,6 +119,7 @@ ENDPOINT_KIND_UNSPECIFIED: EndpointKind
 ENDPOINT_KIND_API: EndpointKind
 ENDPOINT_KIND_RAFT: EndpointKind
 ENDPOINT_KIND_HTTP: EndpointKind
+ENDPOINT_KIND_KAFKA: EndpointKind
 DIRECTORY_STATE_UNSPECIFIED: DirectoryState
 DIRECTORY_STATE_ONLINE: DirectoryState
 DIRECTORY_STATE_OFFLINE: DirectoryState
@@ -473,13 +475,15 @@ class DeleteRecordsResult(_message.Message):
     def __init__(self, partition: _Optional[_Union[PartitionRef, _Mapping]] = ..., log_start_offset: _Optional[int] = ..., error: _Optional[_Union[_status_pb2.Status, _Mapping]] = ...) -> None: ...
 
 class DescribeClusterRequest(_message.Message):
-    __slots__ = ("include_verdict",)
+    __slots__ = ("include_verdict", "include_defaults")
     INCLUDE_VERDICT_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_DEFAULTS_FIELD_NUMBER: _ClassVar[int]
     include_verdict: bool
-    def __init__(self, include_verdict: bool = ...) -> None: ...
+    include_defaults: bool
+    def __init__(self, include_verdict: bool = ..., include_defaults: bool = ...) -> None: ...
 
 class DescribeClusterResponse(_message.Message):
-    __slots__ = ("cluster_id", "version", "active_controller_id", "controller_ids", "feature_level", "max_feature_level", "brokers", "health", "verdict")
+    __slots__ = ("cluster_id", "version", "active_controller_id", "controller_ids", "feature_level", "max_feature_level", "brokers", "health", "verdict", "default_topic")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     ACTIVE_CONTROLLER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -489,6 +493,7 @@ class DescribeClusterResponse(_message.Message):
     BROKERS_FIELD_NUMBER: _ClassVar[int]
     HEALTH_FIELD_NUMBER: _ClassVar[int]
     VERDICT_FIELD_NUMBER: _ClassVar[int]
+    DEFAULT_TOPIC_FIELD_NUMBER: _ClassVar[int]
     cluster_id: str
     version: _log_service_pb2.MetadataVersion
     active_controller_id: int
@@ -498,7 +503,8 @@ class DescribeClusterResponse(_message.Message):
     brokers: _containers.RepeatedCompositeFieldContainer[BrokerSummary]
     health: ClusterHealth
     verdict: HealthVerdict
-    def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ..., active_controller_id: _Optional[int] = ..., controller_ids: _Optional[_Iterable[int]] = ..., feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerSummary, _Mapping]]] = ..., health: _Optional[_Union[ClusterHealth, _Mapping]] = ..., verdict: _Optional[_Union[HealthVerdict, _Mapping]] = ...) -> None: ...
+    default_topic: TopicDescription
+    def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ..., active_controller_id: _Optional[int] = ..., controller_ids: _Optional[_Iterable[int]] = ..., feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerSummary, _Mapping]]] = ..., health: _Optional[_Union[ClusterHealth, _Mapping]] = ..., verdict: _Optional[_Union[HealthVerdict, _Mapping]] = ..., default_topic: _Optional[_Union[TopicDescription, _Mapping]] = ...) -> None: ...
 
 class HealthVerdict(_message.Message):
     __slots__ = ("healthy", "problems", "notices")

@@ -202,16 +202,18 @@ class ConsumeResponse(_message.Message):
     def __init__(self, next: _Optional[_Union[GroupPosition, _Mapping]] = ..., high_watermark: _Optional[int] = ..., joined: _Optional[_Union[Joined, _Mapping]] = ..., changes: _Optional[_Union[AssignmentChanges, _Mapping]] = ..., expected_offset: _Optional[int] = ..., records: _Optional[_Iterable[_Union[_log_service_pb2.ConsumedRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., committed: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., sought: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ...) -> None: ...
 
 class CommitRequest(_message.Message):
-    __slots__ = ("group_id", "positions", "allow_rewind", "lease")
+    __slots__ = ("group_id", "positions", "allow_rewind", "lease", "verbatim")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     POSITIONS_FIELD_NUMBER: _ClassVar[int]
     ALLOW_REWIND_FIELD_NUMBER: _ClassVar[int]
     LEASE_FIELD_NUMBER: _ClassVar[int]
+    VERBATIM_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     positions: _containers.RepeatedCompositeFieldContainer[GroupPosition]
     allow_rewind: bool
     lease: int
-    def __init__(self, group_id: _Optional[str] = ..., positions: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., allow_rewind: bool = ..., lease: _Optional[int] = ...) -> None: ...
+    verbatim: bool
+    def __init__(self, group_id: _Optional[str] = ..., positions: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., allow_rewind: bool = ..., lease: _Optional[int] = ..., verbatim: bool = ...) -> None: ...
 
 class CommitResponse(_message.Message):
     __slots__ = ("results",)
@@ -244,7 +246,7 @@ class ListGroupsResponse(_message.Message):
     def __init__(self, groups: _Optional[_Iterable[_Union[GroupSummary, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., topic: _Optional[str] = ...) -> None: ...
 
 class GroupSummary(_message.Message):
-    __slots__ = ("group_id", "kind", "state", "member_count", "lag", "lease_holder", "lease_protocol")
+    __slots__ = ("group_id", "kind", "state", "member_count", "lag", "lease_holder", "lease_protocol", "lease_handed_over")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
@@ -252,6 +254,7 @@ class GroupSummary(_message.Message):
     LAG_FIELD_NUMBER: _ClassVar[int]
     LEASE_HOLDER_FIELD_NUMBER: _ClassVar[int]
     LEASE_PROTOCOL_FIELD_NUMBER: _ClassVar[int]
+    LEASE_HANDED_OVER_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     kind: GroupKind
     state: GroupState
@@ -259,7 +262,8 @@ class GroupSummary(_message.Message):
     lag: GroupLagSummary
     lease_holder: str
     lease_protocol: str
-    def __init__(self, group_id: _Optional[str] = ..., kind: _Optional[_Union[GroupKind, str]] = ..., state: _Optional[_Union[GroupState, str]] = ..., member_count: _Optional[int] = ..., lag: _Optional[_Union[GroupLagSummary, _Mapping]] = ..., lease_holder: _Optional[str] = ..., lease_protocol: _Optional[str] = ...) -> None: ...
+    lease_handed_over: bool
+    def __init__(self, group_id: _Optional[str] = ..., kind: _Optional[_Union[GroupKind, str]] = ..., state: _Optional[_Union[GroupState, str]] = ..., member_count: _Optional[int] = ..., lag: _Optional[_Union[GroupLagSummary, _Mapping]] = ..., lease_holder: _Optional[str] = ..., lease_protocol: _Optional[str] = ..., lease_handed_over: bool = ...) -> None: ...
 
 class GroupLagSummary(_message.Message):
     __slots__ = ("lag_records", "lag_time", "partition_count", "unknown_partition_count")
@@ -312,20 +316,22 @@ class GroupMember(_message.Message):
     def __init__(self, member_id: _Optional[str] = ..., client_id: _Optional[str] = ..., address: _Optional[str] = ..., connected: bool = ...) -> None: ...
 
 class GroupPartition(_message.Message):
-    __slots__ = ("position", "member_id", "lag_records", "lag_time", "commit_time", "resume_position")
+    __slots__ = ("position", "member_id", "lag_records", "lag_time", "commit_time", "resume_position", "verbatim_position")
     POSITION_FIELD_NUMBER: _ClassVar[int]
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
     LAG_RECORDS_FIELD_NUMBER: _ClassVar[int]
     LAG_TIME_FIELD_NUMBER: _ClassVar[int]
     COMMIT_TIME_FIELD_NUMBER: _ClassVar[int]
     RESUME_POSITION_FIELD_NUMBER: _ClassVar[int]
+    VERBATIM_POSITION_FIELD_NUMBER: _ClassVar[int]
     position: GroupPosition
     member_id: str
     lag_records: int
     lag_time: _duration_pb2.Duration
     commit_time: _timestamp_pb2.Timestamp
     resume_position: _log_service_pb2.Position
-    def __init__(self, position: _Optional[_Union[GroupPosition, _Mapping]] = ..., member_id: _Optional[str] = ..., lag_records: _Optional[int] = ..., lag_time: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., resume_position: _Optional[_Union[_log_service_pb2.Position, _Mapping]] = ...) -> None: ...
+    verbatim_position: _log_service_pb2.Position
+    def __init__(self, position: _Optional[_Union[GroupPosition, _Mapping]] = ..., member_id: _Optional[str] = ..., lag_records: _Optional[int] = ..., lag_time: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., resume_position: _Optional[_Union[_log_service_pb2.Position, _Mapping]] = ..., verbatim_position: _Optional[_Union[_log_service_pb2.Position, _Mapping]] = ...) -> None: ...
 
 class ResetGroupOffsetsRequest(_message.Message):
     __slots__ = ("group_id", "topic", "partitions", "to", "ago_ms", "validate_only")
@@ -372,7 +378,7 @@ class DeleteGroupResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class LeaseGroupRequest(_message.Message):
-    __slots__ = ("group_id", "holder", "lease", "release", "protocol", "rebalancing", "members")
+    __slots__ = ("group_id", "holder", "lease", "release", "protocol", "rebalancing", "members", "handover", "handover_ms")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     HOLDER_FIELD_NUMBER: _ClassVar[int]
     LEASE_FIELD_NUMBER: _ClassVar[int]
@@ -380,6 +386,8 @@ class LeaseGroupRequest(_message.Message):
     PROTOCOL_FIELD_NUMBER: _ClassVar[int]
     REBALANCING_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    HANDOVER_FIELD_NUMBER: _ClassVar[int]
+    HANDOVER_MS_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     holder: str
     lease: int
@@ -387,7 +395,9 @@ class LeaseGroupRequest(_message.Message):
     protocol: str
     rebalancing: bool
     members: _containers.RepeatedCompositeFieldContainer[LeasedMember]
-    def __init__(self, group_id: _Optional[str] = ..., holder: _Optional[str] = ..., lease: _Optional[int] = ..., release: bool = ..., protocol: _Optional[str] = ..., rebalancing: bool = ..., members: _Optional[_Iterable[_Union[LeasedMember, _Mapping]]] = ...) -> None: ...
+    handover: bytes
+    handover_ms: int
+    def __init__(self, group_id: _Optional[str] = ..., holder: _Optional[str] = ..., lease: _Optional[int] = ..., release: bool = ..., protocol: _Optional[str] = ..., rebalancing: bool = ..., members: _Optional[_Iterable[_Union[LeasedMember, _Mapping]]] = ..., handover: _Optional[bytes] = ..., handover_ms: _Optional[int] = ...) -> None: ...
 
 class LeasedMember(_message.Message):
     __slots__ = ("member", "owned")
@@ -406,9 +416,25 @@ class OwnedPartitions(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class LeaseGroupResponse(_message.Message):
-    __slots__ = ("lease", "timeout_ms")
+    __slots__ = ("lease", "timeout_ms", "handover")
     LEASE_FIELD_NUMBER: _ClassVar[int]
     TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    HANDOVER_FIELD_NUMBER: _ClassVar[int]
     lease: int
     timeout_ms: int
-    def __init__(self, lease: _Optional[int] = ..., timeout_ms: _Optional[int] = ...) -> None: ...
+    handover: bytes
+    def __init__(self, lease: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., handover: _Optional[bytes] = ...) -> None: ...
+
+class DeleteGroupOffsetsRequest(_message.Message):
+    __slots__ = ("group_id", "partitions", "lease")
+    GROUP_ID_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    LEASE_FIELD_NUMBER: _ClassVar[int]
+    group_id: str
+    partitions: _containers.RepeatedCompositeFieldContainer[GroupPosition]
+    lease: int
+    def __init__(self, group_id: _Optional[str] = ..., partitions: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., lease: _Optional[int] = ...) -> None: ...
+
+class DeleteGroupOffsetsResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...

@@ -74,6 +74,11 @@ class GroupServiceStub(object):
                 request_serializer=taffrail_dot_v1_dot_group__service__pb2.LeaseGroupRequest.SerializeToString,
                 response_deserializer=taffrail_dot_v1_dot_group__service__pb2.LeaseGroupResponse.FromString,
                 _registered_method=True)
+        self.DeleteGroupOffsets = channel.unary_unary(
+                '/taffrail.v1.GroupService/DeleteGroupOffsets',
+                request_serializer=taffrail_dot_v1_dot_group__service__pb2.DeleteGroupOffsetsRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_group__service__pb2.DeleteGroupOffsetsResponse.FromString,
+                _registered_method=True)
 
 
 class GroupServiceServicer(object):
@@ -127,6 +132,12 @@ class GroupServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def DeleteGroupOffsets(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_GroupServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -169,6 +180,11 @@ def add_GroupServiceServicer_to_server(servicer, server):
                     servicer.LeaseGroup,
                     request_deserializer=taffrail_dot_v1_dot_group__service__pb2.LeaseGroupRequest.FromString,
                     response_serializer=taffrail_dot_v1_dot_group__service__pb2.LeaseGroupResponse.SerializeToString,
+            ),
+            'DeleteGroupOffsets': grpc.unary_unary_rpc_method_handler(
+                    servicer.DeleteGroupOffsets,
+                    request_deserializer=taffrail_dot_v1_dot_group__service__pb2.DeleteGroupOffsetsRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_group__service__pb2.DeleteGroupOffsetsResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -387,6 +403,33 @@ class GroupService(object):
             '/taffrail.v1.GroupService/LeaseGroup',
             taffrail_dot_v1_dot_group__service__pb2.LeaseGroupRequest.SerializeToString,
             taffrail_dot_v1_dot_group__service__pb2.LeaseGroupResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def DeleteGroupOffsets(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.GroupService/DeleteGroupOffsets',
+            taffrail_dot_v1_dot_group__service__pb2.DeleteGroupOffsetsRequest.SerializeToString,
+            taffrail_dot_v1_dot_group__service__pb2.DeleteGroupOffsetsResponse.FromString,
             options,
             channel_credentials,
             insecure,

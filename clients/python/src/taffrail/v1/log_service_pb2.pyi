@@ -82,13 +82,14 @@ class Position(_message.Message):
     def __init__(self, offset: _Optional[int] = ..., leader_epoch: _Optional[int] = ...) -> None: ...
 
 class ProduceRequest(_message.Message):
-    __slots__ = ("slot", "open", "expected_base_offset", "base_sequence", "traceparent", "tracestate", "records", "batches", "parts")
+    __slots__ = ("slot", "open", "expected_base_offset", "base_sequence", "traceparent", "tracestate", "any_first_sequence", "records", "batches", "parts")
     SLOT_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     EXPECTED_BASE_OFFSET_FIELD_NUMBER: _ClassVar[int]
     BASE_SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     TRACEPARENT_FIELD_NUMBER: _ClassVar[int]
     TRACESTATE_FIELD_NUMBER: _ClassVar[int]
+    ANY_FIRST_SEQUENCE_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
@@ -98,10 +99,11 @@ class ProduceRequest(_message.Message):
     base_sequence: int
     traceparent: str
     tracestate: str
+    any_first_sequence: bool
     records: _containers.RepeatedCompositeFieldContainer[NewRecord]
     batches: _containers.RepeatedCompositeFieldContainer[_records_pb2.RecordBatch]
     parts: _containers.RepeatedCompositeFieldContainer[ProduceRequest]
-    def __init__(self, slot: _Optional[int] = ..., open: _Optional[_Union[ProduceOpen, _Mapping]] = ..., expected_base_offset: _Optional[int] = ..., base_sequence: _Optional[int] = ..., traceparent: _Optional[str] = ..., tracestate: _Optional[str] = ..., records: _Optional[_Iterable[_Union[NewRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[ProduceRequest, _Mapping]]] = ...) -> None: ...
+    def __init__(self, slot: _Optional[int] = ..., open: _Optional[_Union[ProduceOpen, _Mapping]] = ..., expected_base_offset: _Optional[int] = ..., base_sequence: _Optional[int] = ..., traceparent: _Optional[str] = ..., tracestate: _Optional[str] = ..., any_first_sequence: bool = ..., records: _Optional[_Iterable[_Union[NewRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[ProduceRequest, _Mapping]]] = ...) -> None: ...
 
 class ProduceOpen(_message.Message):
     __slots__ = ("topic", "partition", "acks", "timeout_ms", "topic_id", "routing", "leader_epoch", "producer_id", "producer_epoch")
@@ -438,7 +440,7 @@ class ListOffsetsRequest(_message.Message):
     def __init__(self, queries: _Optional[_Iterable[_Union[OffsetQuery, _Mapping]]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., routing: _Optional[_Union[Routing, str]] = ...) -> None: ...
 
 class OffsetQuery(_message.Message):
-    __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset", "end_of_epoch", "highest_timestamp", "records_before")
+    __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset", "end_of_epoch", "highest_timestamp", "records_before", "include_log_start")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
@@ -449,6 +451,7 @@ class OffsetQuery(_message.Message):
     END_OF_EPOCH_FIELD_NUMBER: _ClassVar[int]
     HIGHEST_TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     RECORDS_BEFORE_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_LOG_START_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     topic_id: str
@@ -459,7 +462,8 @@ class OffsetQuery(_message.Message):
     end_of_epoch: int
     highest_timestamp: bool
     records_before: RecordsBefore
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., anchor: _Optional[_Union[Anchor, str]] = ..., timestamp_ms: _Optional[int] = ..., offset: _Optional[int] = ..., end_of_epoch: _Optional[int] = ..., highest_timestamp: bool = ..., records_before: _Optional[_Union[RecordsBefore, _Mapping]] = ...) -> None: ...
+    include_log_start: bool
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., anchor: _Optional[_Union[Anchor, str]] = ..., timestamp_ms: _Optional[int] = ..., offset: _Optional[int] = ..., end_of_epoch: _Optional[int] = ..., highest_timestamp: bool = ..., records_before: _Optional[_Union[RecordsBefore, _Mapping]] = ..., include_log_start: bool = ...) -> None: ...
 
 class RecordsBefore(_message.Message):
     __slots__ = ("offset", "count")
@@ -476,20 +480,22 @@ class ListOffsetsResponse(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[OffsetResult, _Mapping]]] = ...) -> None: ...
 
 class OffsetResult(_message.Message):
-    __slots__ = ("topic", "partition", "position", "timestamp_ms", "topic_id", "error")
+    __slots__ = ("topic", "partition", "position", "timestamp_ms", "topic_id", "error", "log_start_offset")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_MS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     ERROR_FIELD_NUMBER: _ClassVar[int]
+    LOG_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     position: Position
     timestamp_ms: int
     topic_id: str
     error: _status_pb2.Status
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, _Mapping]] = ..., timestamp_ms: _Optional[int] = ..., topic_id: _Optional[str] = ..., error: _Optional[_Union[_status_pb2.Status, _Mapping]] = ...) -> None: ...
+    log_start_offset: int
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, _Mapping]] = ..., timestamp_ms: _Optional[int] = ..., topic_id: _Optional[str] = ..., error: _Optional[_Union[_status_pb2.Status, _Mapping]] = ..., log_start_offset: _Optional[int] = ...) -> None: ...
 
 class InitProducerRequest(_message.Message):
     __slots__ = ("producer_id", "producer_epoch", "topic")
@@ -512,15 +518,17 @@ class InitProducerResponse(_message.Message):
     def __init__(self, producer_id: _Optional[int] = ..., producer_epoch: _Optional[int] = ..., cursor: _Optional[bytes] = ...) -> None: ...
 
 class WatchTopicsRequest(_message.Message):
-    __slots__ = ("topics", "client_rack")
+    __slots__ = ("topics", "client_rack", "include_replicas")
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     CLIENT_RACK_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_REPLICAS_FIELD_NUMBER: _ClassVar[int]
     topics: _containers.RepeatedScalarFieldContainer[str]
     client_rack: str
-    def __init__(self, topics: _Optional[_Iterable[str]] = ..., client_rack: _Optional[str] = ...) -> None: ...
+    include_replicas: bool
+    def __init__(self, topics: _Optional[_Iterable[str]] = ..., client_rack: _Optional[str] = ..., include_replicas: bool = ...) -> None: ...
 
 class WatchTopicsResponse(_message.Message):
-    __slots__ = ("cluster_id", "version", "topics", "unknown_topics", "brokers", "removed_broker_ids", "denied_topics")
+    __slots__ = ("cluster_id", "version", "topics", "unknown_topics", "brokers", "removed_broker_ids", "denied_topics", "feature_level")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
@@ -528,6 +536,7 @@ class WatchTopicsResponse(_message.Message):
     BROKERS_FIELD_NUMBER: _ClassVar[int]
     REMOVED_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
     DENIED_TOPICS_FIELD_NUMBER: _ClassVar[int]
+    FEATURE_LEVEL_FIELD_NUMBER: _ClassVar[int]
     cluster_id: str
     version: MetadataVersion
     topics: _containers.RepeatedCompositeFieldContainer[TopicLeaders]
@@ -535,7 +544,8 @@ class WatchTopicsResponse(_message.Message):
     brokers: _containers.RepeatedCompositeFieldContainer[BrokerAddress]
     removed_broker_ids: _containers.RepeatedScalarFieldContainer[int]
     denied_topics: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[MetadataVersion, _Mapping]] = ..., topics: _Optional[_Iterable[_Union[TopicLeaders, _Mapping]]] = ..., unknown_topics: _Optional[_Iterable[str]] = ..., brokers: _Optional[_Iterable[_Union[BrokerAddress, _Mapping]]] = ..., removed_broker_ids: _Optional[_Iterable[int]] = ..., denied_topics: _Optional[_Iterable[str]] = ...) -> None: ...
+    feature_level: int
+    def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[MetadataVersion, _Mapping]] = ..., topics: _Optional[_Iterable[_Union[TopicLeaders, _Mapping]]] = ..., unknown_topics: _Optional[_Iterable[str]] = ..., brokers: _Optional[_Iterable[_Union[BrokerAddress, _Mapping]]] = ..., removed_broker_ids: _Optional[_Iterable[int]] = ..., denied_topics: _Optional[_Iterable[str]] = ..., feature_level: _Optional[int] = ...) -> None: ...
 
 class MetadataVersion(_message.Message):
     __slots__ = ("term", "index")
@@ -558,23 +568,29 @@ class TopicLeaders(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partitioner: _Optional[_Union[Partitioner, str]] = ..., partitions: _Optional[_Iterable[_Union[PartitionLeader, _Mapping]]] = ...) -> None: ...
 
 class PartitionLeader(_message.Message):
-    __slots__ = ("partition", "leader_id", "leader_epoch", "nearby_follower_id")
+    __slots__ = ("partition", "leader_id", "leader_epoch", "nearby_follower_id", "replica_ids", "isr")
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     LEADER_ID_FIELD_NUMBER: _ClassVar[int]
     LEADER_EPOCH_FIELD_NUMBER: _ClassVar[int]
     NEARBY_FOLLOWER_ID_FIELD_NUMBER: _ClassVar[int]
+    REPLICA_IDS_FIELD_NUMBER: _ClassVar[int]
+    ISR_FIELD_NUMBER: _ClassVar[int]
     partition: int
     leader_id: int
     leader_epoch: int
     nearby_follower_id: int
-    def __init__(self, partition: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_epoch: _Optional[int] = ..., nearby_follower_id: _Optional[int] = ...) -> None: ...
+    replica_ids: _containers.RepeatedScalarFieldContainer[int]
+    isr: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, partition: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_epoch: _Optional[int] = ..., nearby_follower_id: _Optional[int] = ..., replica_ids: _Optional[_Iterable[int]] = ..., isr: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class BrokerAddress(_message.Message):
-    __slots__ = ("broker_id", "address", "rack")
+    __slots__ = ("broker_id", "address", "rack", "kafka_address")
     BROKER_ID_FIELD_NUMBER: _ClassVar[int]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
+    KAFKA_ADDRESS_FIELD_NUMBER: _ClassVar[int]
     broker_id: int
     address: str
     rack: str
-    def __init__(self, broker_id: _Optional[int] = ..., address: _Optional[str] = ..., rack: _Optional[str] = ...) -> None: ...
+    kafka_address: str
+    def __init__(self, broker_id: _Optional[int] = ..., address: _Optional[str] = ..., rack: _Optional[str] = ..., kafka_address: _Optional[str] = ...) -> None: ...
