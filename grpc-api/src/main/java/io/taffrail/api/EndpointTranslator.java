@@ -19,6 +19,7 @@ public final class EndpointTranslator {
                         switch (endpoint.kind()) {
                             case API -> EndpointKind.ENDPOINT_KIND_API;
                             case RAFT -> EndpointKind.ENDPOINT_KIND_RAFT;
+                            case KAFKA -> EndpointKind.ENDPOINT_KIND_KAFKA;
                             case HTTP -> EndpointKind.ENDPOINT_KIND_HTTP;
                         })
                 .setAddress(endpoint.address().toString())
@@ -51,6 +52,7 @@ public final class EndpointTranslator {
         return switch (kind) {
             case ENDPOINT_KIND_API -> Optional.of(Endpoint.Kind.API);
             case ENDPOINT_KIND_RAFT -> Optional.of(Endpoint.Kind.RAFT);
+            case ENDPOINT_KIND_KAFKA -> Optional.of(Endpoint.Kind.KAFKA);
             case ENDPOINT_KIND_HTTP -> Optional.of(Endpoint.Kind.HTTP);
             case ENDPOINT_KIND_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
         };

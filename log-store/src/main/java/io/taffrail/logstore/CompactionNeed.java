@@ -23,8 +23,8 @@ public final class CompactionNeed {
      * Pass that ran to its end.
      *
      * @param input state before it, so it matches the log only if the pass changed nothing
-     * @param youngUntilMs time until which all tombstones and markers that it kept for their age
-     *     stay
+     * @param youngUntilMs time until which all segments, tombstones and markers that it kept for
+     *     their age stay
      * @param heldOffset lowest offset of those that it kept for other replicas
      */
     record Pass(Input input, long youngUntilMs, long heldOffset) {}

@@ -11,6 +11,7 @@ import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.producer.SequenceCheck;
 import io.taffrail.logstore.producer.SequencedBatch;
 import io.taffrail.logstore.segment.Segment.EntryHeader;
+import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -60,15 +61,29 @@ final class LeaderAppend {
         this.appendTimeMs = clock.wallMs();
     }
 
-    void validate(List<ProducedBatch> batches, BatchValidator validator) {
+    void validate(List<ProducedBatch> batches, BatchValidator validator, LogConfig config) {
         for (ProducedBatch batch : batches) {
-            Optional<LogFailure> failure = validator.validate(batch);
+            Optional<LogFailure> failure =
+                    validator.validate(batch).or(() -> aheadOfClock(batch, config));
             if (failure.isPresent()) {
                 invalid = Optional.of(invalid(failure.get()));
                 return;
             }
             add(batch);
         }
+    }
+
+    private Optional<LogFailure> aheadOfClock(ProducedBatch batch, LogConfig config) {
+        long latestMs = Retention.after(appendTimeMs, config.maxTimestampAhead());
+        if (batch.maxTimestampMs() <= latestMs || config.timestampType() == TimestampType.APPEND) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                LogFailure.of(
+                                LogError.INVALID_BATCH,
+                                "a record has the time %d, but message.timestamp.after.max.ms allows at most %d"
+                                        .formatted(batch.maxTimestampMs(), latestMs))
+                        .inField("max_timestamp_ms"));
     }
 
     /** Makes this the append of one marker, which needs no checks (T7). */
@@ -102,13 +117,7 @@ final class LeaderAppend {
         for (int i = 0; i < valid.size(); i++) {
             ProducedBatch batch = valid.get(i);
             ByteBuffer header = prepared.get(i);
-            SequenceCheck check =
-                    soFar.check(
-                            batch.producerId(),
-                            batch.producerEpoch(),
-                            batch.baseSequence(),
-                            RecordBatchLayout.sequenceAfter(
-                                    batch.baseSequence(), batch.lastOffsetDelta()));
+            SequenceCheck check = checkSequence(batch, soFar);
             if (check instanceof SequenceCheck.Duplicate duplicate) {
                 if (!trueRetries.contains(i)) {
                     unchecked.add(new Retry(i, soFar.batchesOf(batch.producerId())));
@@ -137,6 +146,22 @@ final class LeaderAppend {
             }
         }
         invalid.ifPresent(results::add);
+    }
+
+    private static SequenceCheck checkSequence(ProducedBatch batch, ProducerStates producers) {
+        SequenceCheck check =
+                producers.check(
+                        batch.producerId(),
+                        batch.producerEpoch(),
+                        batch.baseSequence(),
+                        RecordBatchLayout.sequenceAfter(
+                                batch.baseSequence(), batch.lastOffsetDelta()));
+        boolean isUnknown =
+                check instanceof SequenceCheck.Refused refused
+                        && refused.error() == LogError.UNKNOWN_PRODUCER;
+        return isUnknown && batch.anyFirstSequence() && !WriterIds.isWriter(batch.producerId())
+                ? new SequenceCheck.First()
+                : check;
     }
 
     /** Checks the limits of transactions, and reserves room for a new producer. */

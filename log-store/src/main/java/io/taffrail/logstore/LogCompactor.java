@@ -22,6 +22,7 @@ import io.taffrail.model.batch.RecordCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -152,17 +153,34 @@ public final class LogCompactor {
 
     private void compact(Pass pass) throws IOException {
         CompactionNeed.Input input = log.compactionNeed().input();
-        List<Segment> segments = input.segments();
+        List<Segment> segments = oldEnough(input, pass);
         if (!segments.isEmpty()) {
             pass.aborted = log.visibility(log.highWatermark()).aborted();
             noteLatestOffsets(segments, pass);
-            if (rewriteAll(groups(segments, pass.mappedEndOffset), pass)) {
-                log.compactedTo(pass.mappedEndOffset, pass.generation);
-                log.compactionNeed()
-                        .completed(
-                                new CompactionNeed.Pass(input, pass.youngUntilMs, pass.heldOffset));
+            if (!rewriteAll(groups(segments, pass.mappedEndOffset), pass)) {
+                return;
+            }
+            log.compactedTo(pass.mappedEndOffset, pass.generation);
+        }
+        log.compactionNeed()
+                .completed(new CompactionNeed.Pass(input, pass.youngUntilMs, pass.heldOffset));
+    }
+
+    /**
+     * Returns the segments before the first one within min.compaction.lag.ms, and notes when that
+     * one is due.
+     */
+    private static List<Segment> oldEnough(CompactionNeed.Input input, Pass pass) {
+        Duration lag = input.config().minCompactionLag();
+        List<Segment> segments = input.segments();
+        for (int i = 0; i < segments.size() && !lag.isZero(); i++) {
+            long youngUntilMs = Retention.after(segments.get(i).summary().maxAppendTimeMs(), lag);
+            if (pass.nowMs <= youngUntilMs) {
+                pass.youngUntilMs = youngUntilMs;
+                return segments.subList(0, i);
             }
         }
+        return segments;
     }
 
     private void deleteRewritten() throws IOException {
@@ -260,7 +278,10 @@ public final class LogCompactor {
             boolean tooFar =
                     !group.isEmpty()
                             && segment.endOffset() - group.get(0).baseOffset() > Integer.MAX_VALUE;
-            if (!group.isEmpty() && (bytes + size > log.config().segmentBytes() || tooFar)) {
+            if (!group.isEmpty()
+                    && (bytes + size > log.config().segmentBytes()
+                            || tooFar
+                            || delaysRetention(group.get(0), segment))) {
                 groups.add(group);
                 group = new ArrayList<>();
                 bytes = 0;
@@ -271,6 +292,19 @@ public final class LogCompactor {
         groups.add(group);
         groups.removeIf(List::isEmpty);
         return groups;
+    }
+
+    /**
+     * Returns whether a merge would keep records a quarter longer than retention.ms, because a
+     * segment counts as young as its last append.
+     */
+    private boolean delaysRetention(Segment first, Segment last) {
+        long spanMs = last.summary().maxAppendTimeMs() - first.summary().firstAppendTimeMs();
+        return log.config().delete()
+                && log.config()
+                        .retentionAge()
+                        .filter(age -> spanMs > age.toMillis() / 4)
+                        .isPresent();
     }
 
     private boolean rewrite(List<Segment> group, Pass pass) throws IOException {

@@ -23,6 +23,8 @@ import java.util.function.Consumer;
  * @param deleteRetention time that a tombstone is kept after it was appended
  * @param maxMessageBytes size of the largest entry that is accepted, as stored
  * @param indexIntervalBytes bytes of log for each slot of an index
+ * @param minCompactionLag time after its append in which compaction leaves a record alone
+ * @param maxTimestampAhead time by which a producer's timestamp may be ahead of the clock
  */
 public record LogConfig(
         FlushPolicy flush,
@@ -35,7 +37,10 @@ public record LogConfig(
         OptionalLong retentionBytes,
         Duration deleteRetention,
         int maxMessageBytes,
-        int indexIntervalBytes) {
+        int indexIntervalBytes,
+        Duration minCompactionLag,
+        Duration maxTimestampAhead) {
+
     public static final LogConfig DEFAULT =
             new LogConfig(
                     FlushPolicy.COMMIT,
@@ -80,6 +85,45 @@ public record LogConfig(
                 maxMessageBytes,
                 "128 to 134217728");
         require(indexIntervalBytes >= 1, "index.interval.bytes", indexIntervalBytes, "at least 1");
+        require(
+                !minCompactionLag.isNegative(),
+                "min.compaction.lag.ms",
+                minCompactionLag,
+                "at least 0");
+        require(
+                !maxTimestampAhead.isNegative(),
+                "message.timestamp.after.max.ms",
+                maxTimestampAhead,
+                "at least 0");
+    }
+
+    /** Creates settings without a lag of compaction, and without a limit for timestamps. */
+    public LogConfig(
+            FlushPolicy flush,
+            TimestampType timestampType,
+            boolean compact,
+            boolean delete,
+            int segmentBytes,
+            Duration segmentAge,
+            Optional<Duration> retentionAge,
+            OptionalLong retentionBytes,
+            Duration deleteRetention,
+            int maxMessageBytes,
+            int indexIntervalBytes) {
+        this(
+                flush,
+                timestampType,
+                compact,
+                delete,
+                segmentBytes,
+                segmentAge,
+                retentionAge,
+                retentionBytes,
+                deleteRetention,
+                maxMessageBytes,
+                indexIntervalBytes,
+                Duration.ZERO,
+                Duration.ofMillis(Long.MAX_VALUE));
     }
 
     private static void require(boolean holds, String key, Object value, String allowed) {
@@ -128,6 +172,10 @@ public record LogConfig(
                 });
     }
 
+    public LogConfig withMinCompactionLag(Duration value) {
+        return with(draft -> draft.minCompactionLag = value);
+    }
+
     public LogConfig withMaxMessageBytes(int value) {
         return with(draft -> draft.maxMessageBytes = value);
     }
@@ -154,6 +202,8 @@ public record LogConfig(
         private Duration deleteRetention;
         private int maxMessageBytes;
         private int indexIntervalBytes;
+        private Duration minCompactionLag;
+        private final Duration maxTimestampAhead;
 
         private Draft(LogConfig from) {
             flush = from.flush;
@@ -167,6 +217,8 @@ public record LogConfig(
             deleteRetention = from.deleteRetention;
             maxMessageBytes = from.maxMessageBytes;
             indexIntervalBytes = from.indexIntervalBytes;
+            minCompactionLag = from.minCompactionLag;
+            maxTimestampAhead = from.maxTimestampAhead;
         }
 
         private LogConfig finished() {
@@ -181,7 +233,9 @@ public record LogConfig(
                     retentionBytes,
                     deleteRetention,
                     maxMessageBytes,
-                    indexIntervalBytes);
+                    indexIntervalBytes,
+                    minCompactionLag,
+                    maxTimestampAhead);
         }
     }
 }

@@ -415,7 +415,7 @@ public final class PartitionLog implements AutoCloseable {
             int maxDecompressedBytes) {
         LeaderAppend append =
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
-        append.validate(batches, validator.decompressingAtMost(maxDecompressedBytes));
+        append.validate(batches, validator.decompressingAtMost(maxDecompressedBytes), config());
         return () -> write(append, expectedBaseOffset);
     }
 

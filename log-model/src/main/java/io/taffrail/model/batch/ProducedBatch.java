@@ -28,6 +28,7 @@ public final class ProducedBatch {
     private final int baseSequence;
     private final ByteBuffer records; // not read-only: CRC32C is slower without the array
     private final OptionalInt crc32c;
+    private final boolean anyFirstSequence;
     private int bodyCrc; // 0 until it is computed; threads that race compute the same value
 
     private ProducedBatch(Builder builder) {
@@ -42,10 +43,39 @@ public final class ProducedBatch {
         baseSequence = builder.baseSequence;
         records = builder.records;
         crc32c = builder.crc32c;
+        anyFirstSequence = builder.anyFirstSequence;
     }
 
     public static Builder builder() {
         return new Builder();
+    }
+
+    /** Returns a builder with the same content, and without the checksum. */
+    public Builder toBuilder() {
+        return builder()
+                .compressionId(compressionId)
+                .flags(flags)
+                .lastOffsetDelta(lastOffsetDelta)
+                .recordCount(recordCount)
+                .baseTimestampMs(baseTimestampMs)
+                .maxTimestampMs(maxTimestampMs)
+                .producer(producerId, producerEpoch, baseSequence)
+                .records(records);
+    }
+
+    /**
+     * Returns a copy that a log accepts with any sequence if it does not know the producer. This is
+     * not stored.
+     */
+    public ProducedBatch withAnyFirstSequence() {
+        Builder copy = toBuilder();
+        copy.crc32c = crc32c;
+        copy.anyFirstSequence = true;
+        return copy.build();
+    }
+
+    public boolean anyFirstSequence() {
+        return anyFirstSequence;
     }
 
     /**
@@ -247,6 +277,7 @@ public final class ProducedBatch {
         private int baseSequence;
         private ByteBuffer records = ByteBuffer.allocate(0);
         private OptionalInt crc32c = OptionalInt.empty();
+        private boolean anyFirstSequence;
 
         private Builder() {}
 

@@ -56,8 +56,17 @@ public record BrokerEntry(
 
     /** Returns the address for clients and other brokers. */
     public Optional<HostPort> apiAddress() {
+        return address(Endpoint.Kind.API);
+    }
+
+    /** Returns the address for Kafka's clients, while the broker is active. */
+    public Optional<HostPort> kafkaAddress() {
+        return address(Endpoint.Kind.KAFKA).filter(any -> active());
+    }
+
+    private Optional<HostPort> address(Endpoint.Kind kind) {
         return endpoints.stream()
-                .filter(endpoint -> endpoint.kind() == Endpoint.Kind.API)
+                .filter(endpoint -> endpoint.kind() == kind)
                 .map(Endpoint::address)
                 .findFirst();
     }

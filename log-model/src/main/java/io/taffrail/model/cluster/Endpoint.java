@@ -12,6 +12,8 @@ public record Endpoint(Kind kind, HostPort address) {
         /** Communication of the controllers' Raft group. */
         RAFT,
         /** Metrics and health checks over HTTP. */
-        HTTP
+        HTTP,
+        /** Kafka's protocol. */
+        KAFKA
     }
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.model.cluster;
 
+import io.taffrail.model.config.InertSettings;
+import io.taffrail.model.config.TopicSetting;
+import java.util.stream.Stream;
+
 /**
  * Feature levels. New formats, commands and decisions are used only from the level that is in
  * effect in the cluster. An operator raises it after an upgrade. Until then, all nodes behave like
@@ -71,8 +75,29 @@ public final class FeatureLevel {
      */
     public static final int LOSSES = 4;
 
+    /** Level with the lags of compaction, the limit for timestamps, and Kafka's inert settings. */
+    public static final int KAFKA_SETTINGS = 4;
+
+    /** Level with verbatim commits, and with leases that wait for their next holder (G16, G19). */
+    public static final int KAFKA_GROUPS = 4;
+
+    /** Level at which brokers register an address for Kafka's clients. */
+    public static final int KAFKA_ENDPOINTS = 4;
+
     /** Highest level that this software supports. */
     public static final int MAX = 4;
 
     private FeatureLevel() {}
+
+    /** Returns the level from which a topic may have a setting. */
+    public static int ofSetting(String name) {
+        boolean isNew =
+                InertSettings.isInert(name)
+                        || Stream.of(
+                                        TopicSetting.MIN_COMPACTION_LAG_MS,
+                                        TopicSetting.MAX_COMPACTION_LAG_MS,
+                                        TopicSetting.TIMESTAMP_AFTER_MAX_MS)
+                                .anyMatch(setting -> setting.key().equals(name));
+        return isNew ? KAFKA_SETTINGS : MIN;
+    }
 }

@@ -286,4 +286,13 @@ public final class MetadataImage {
                 + topicIds.size()
                 + " topics";
     }
+
+    /**
+     * Returns the replicas of a new topic. A configured 0 means three, or the number of active
+     * brokers if there are fewer.
+     */
+    public int defaultReplicationFactor(int configured) {
+        int active = (int) brokers().stream().filter(BrokerEntry::active).count();
+        return configured > 0 ? configured : Math.max(1, Math.min(3, active));
+    }
 }

@@ -45,6 +45,21 @@ public enum TopicSetting {
             "86400000",
             "Time in milliseconds that compaction keeps a tombstone after it was appended.",
             longFrom(0)),
+    MIN_COMPACTION_LAG_MS(
+            "min.compaction.lag.ms",
+            "0",
+            "Time in milliseconds after its append in which compaction leaves a record alone.",
+            longFrom(0)),
+    MAX_COMPACTION_LAG_MS(
+            "max.compaction.lag.ms",
+            "9223372036854775807",
+            "Time in milliseconds after which the active segment of a compacted topic is closed, so that compaction reaches its records; at least 1.",
+            longFrom(1)),
+    TIMESTAMP_AFTER_MAX_MS(
+            "message.timestamp.after.max.ms",
+            "9223372036854775807",
+            "Time in milliseconds by which a record's timestamp may be ahead of the leader's clock, with timestamp=create.",
+            longFrom(0)),
     MIN_INSYNC_REPLICAS(
             "min.insync.replicas",
             "",

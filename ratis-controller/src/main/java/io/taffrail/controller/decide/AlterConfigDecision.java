@@ -4,11 +4,13 @@ package io.taffrail.controller.decide;
 import io.taffrail.controller.decide.Command.AdoptTopicDefaults;
 import io.taffrail.controller.decide.Command.AlterConfig;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.config.InertSettings;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import java.util.Map;
@@ -82,8 +84,9 @@ final class AlterConfigDecision {
             SortedMap<String, String> configs) {
         Problems problems = new Problems();
         for (String name : command.unset()) {
+            checkLevel(draft, name, problems);
             problems.addUnless(
-                    TopicSetting.named(name).isPresent(),
+                    TopicSetting.named(name).isPresent() || InertSettings.isInert(name),
                     "unset_configs",
                     "there is no topic setting '" + name + "'");
             problems.addUnless(
@@ -92,7 +95,7 @@ final class AlterConfigDecision {
                     "the request both sets and unsets " + name);
         }
         checkFixed(draft.ledger().defaults(), before.configs(), configs, problems);
-        checkConfigs(configs, before.replicationFactor(), problems);
+        checkConfigs(draft, configs, before.replicationFactor(), problems);
         return problems.refusal();
     }
 
@@ -115,14 +118,24 @@ final class AlterConfigDecision {
     }
 
     static void checkConfigs(
-            SortedMap<String, String> configs, int replicationFactor, Problems problems) {
+            Draft draft,
+            SortedMap<String, String> configs,
+            int replicationFactor,
+            Problems problems) {
         configs.forEach(
                 (name, value) -> {
+                    checkLevel(draft, name, problems);
+                    if (InertSettings.isInert(name)) {
+                        return;
+                    }
                     for (String problem :
                             TopicDefaults.problemsWith(new TreeMap<>(Map.of(name, value)))) {
                         problems.add(field(name), problem);
                     }
                 });
+        InertSettings.problemsWith(configs, draft.ledger().defaults())
+                .forEach(problem -> problems.add("configs", problem));
+        checkLags(draft, configs, problems);
         String minIsr = TopicSetting.MIN_INSYNC_REPLICAS.key();
         String value = configs.getOrDefault(minIsr, "");
         boolean sound = TopicSetting.MIN_INSYNC_REPLICAS.problemWith(value).isEmpty();
@@ -135,6 +148,31 @@ final class AlterConfigDecision {
                             + value
                             + ", but the replication factor is only "
                             + replicationFactor);
+        }
+    }
+
+    private static void checkLevel(Draft draft, String name, Problems problems) {
+        int level = FeatureLevel.ofSetting(name);
+        problems.addUnless(
+                level == FeatureLevel.MIN || draft.supports(level),
+                field(name),
+                name
+                        + " needs feature level "
+                        + level
+                        + ": upgrade all nodes, then run 'taffrail cluster finalize'");
+    }
+
+    private static void checkLags(Draft draft, Map<String, String> configs, Problems problems) {
+        TopicSetting min = TopicSetting.MIN_COMPACTION_LAG_MS;
+        TopicSetting max = TopicSetting.MAX_COMPACTION_LAG_MS;
+        if (problems.refusal().isEmpty()
+                && (configs.containsKey(min.key()) || configs.containsKey(max.key()))) {
+            TopicDefaults defaults = draft.ledger().defaults();
+            problems.addUnless(
+                    Long.parseLong(defaults.effective(configs, min))
+                            <= Long.parseLong(defaults.effective(configs, max)),
+                    field(min.key()),
+                    min.key() + " must not be above " + max.key());
         }
     }
 

@@ -65,7 +65,8 @@ final class CreateTopicDecision {
         checkName(draft, command.name(), problems);
         checkCounts(command, problems);
         assignments.check(command.assignments(), replicationFactor(command), problems);
-        AlterConfigDecision.checkConfigs(command.configs(), replicationFactor(command), problems);
+        AlterConfigDecision.checkConfigs(
+                draft, command.configs(), replicationFactor(command), problems);
         return problems.refusal()
                 .or(
                         () ->

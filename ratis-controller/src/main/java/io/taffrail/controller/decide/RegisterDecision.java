@@ -9,6 +9,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
+import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.PossibleLoss;
@@ -207,12 +208,18 @@ final class RegisterDecision {
         return draft.ledger().lost().contains(replica.directoryId());
     }
 
+    /** Returns false for an endpoint that an older controller would leave out. */
+    private boolean isSupported(Endpoint endpoint) {
+        return endpoint.kind() != Endpoint.Kind.KAFKA
+                || draft.supports(FeatureLevel.KAFKA_ENDPOINTS);
+    }
+
     private BrokerEntry registered() {
         return new BrokerEntry(
                 command.brokerId(),
                 draft.at().index(),
                 command.incarnationId(),
-                command.endpoints(),
+                command.endpoints().stream().filter(this::isSupported).toList(),
                 command.rack(),
                 command.directories().stream()
                         .map(

@@ -13,7 +13,6 @@ import io.taffrail.controller.decide.Command;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
-import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.config.TopicSetting;
 import java.util.List;
@@ -28,7 +27,7 @@ import java.util.function.Supplier;
  * request omits, and puts them into the command.
  */
 final class TopicRequests {
-    private static final int USUAL_REPLICATION_FACTOR = 3;
+
     private static final int MAX_VALUE_LENGTH = 64;
 
     private final int defaultPartitions;
@@ -102,7 +101,9 @@ final class TopicRequests {
                 topicIds.get(),
                 request.getTopic(),
                 placed && partitions == 0 ? defaultPartitions : partitions,
-                placed && replicationFactor == 0 ? replicationFactor(image) : replicationFactor,
+                placed && replicationFactor == 0
+                        ? image.defaultReplicationFactor(defaultReplicationFactor)
+                        : replicationFactor,
                 settings(request.getConfigsMap()),
                 assignments(request.getAssignmentsList()));
     }
@@ -124,14 +125,6 @@ final class TopicRequests {
             }
         }
         return new TreeMap<>(given);
-    }
-
-    private int replicationFactor(MetadataImage image) {
-        if (defaultReplicationFactor > 0) {
-            return defaultReplicationFactor;
-        }
-        int alive = (int) image.brokers().stream().filter(BrokerEntry::active).count();
-        return Math.max(1, Math.min(USUAL_REPLICATION_FACTOR, alive));
     }
 
     private static Command delete(DeleteTopicRequest request) {

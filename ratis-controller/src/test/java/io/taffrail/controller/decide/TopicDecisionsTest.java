@@ -54,6 +54,25 @@ class TopicDecisionsTest {
     }
 
     @ParameterizedTest
+    @ValueSource(
+            strings = {"min.compaction.lag.ms", "max.compaction.lag.ms", "kafka.segment.jitter.ms"})
+    void settingsThatEarlierVersionsIgnoreNeedFeatureLevelFour(String setting) {
+        for (int level : List.of(3, 4)) {
+            History cluster = new History(level);
+            cluster.brokers(1);
+            Command create =
+                    new Command.CreateTopic(
+                            TopicId.random(),
+                            "prices",
+                            1,
+                            1,
+                            new TreeMap<>(Map.of(setting, "60000")),
+                            List.of());
+            assertThat(cluster.apply(create).refusal().isPresent()).isEqualTo(level == 3);
+        }
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {2, 3})
     void otherNamesWithTwoUnderscoresNeedFeatureLevelThree(int level) {
         History cluster = new History(level);

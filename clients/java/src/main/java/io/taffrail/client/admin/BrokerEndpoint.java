@@ -15,6 +15,8 @@ public record BrokerEndpoint(Kind kind, String address) {
         /** Communication of the controllers' Raft group. */
         RAFT,
         /** Metrics and health checks over HTTP. */
-        HTTP
+        HTTP,
+        /** Kafka's protocol. */
+        KAFKA
     }
 }

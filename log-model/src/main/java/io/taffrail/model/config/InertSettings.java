@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.config;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Settings of Kafka that a topic only stores, so that Kafka's tools read back what they have set.
+ * Their names begin with {@link #PREFIX}.
+ */
+public final class InertSettings {
+    public static final String PREFIX = "kafka.";
+    public static final int MAX_VALUE_CHARS = 64;
+
+    /** Limit of the names and values of one topic, which every node keeps in memory. */
+    private static final int MAX_CHARS = 2_048;
+
+    private InertSettings() {}
+
+    public static boolean isInert(String name) {
+        return name.matches("kafka\\.[a-z0-9.]{1,60}");
+    }
+
+    /** Returns the mistakes among the inert settings of a topic. */
+    public static List<String> problemsWith(Map<String, String> own, TopicDefaults defaults) {
+        List<String> problems = new ArrayList<>();
+        int chars = 0;
+        for (String name : own.keySet().stream().filter(InertSettings::isInert).toList()) {
+            String value = own.get(name);
+            chars += name.length() + value.length();
+            if (value.length() > MAX_VALUE_CHARS || !value.matches("[ -~]*")) {
+                problems.add(
+                        name + " must have at most " + MAX_VALUE_CHARS + " characters of ASCII");
+            } else if (name.startsWith(PREFIX + "flush.")
+                    && !value.equals(Long.toString(Long.MAX_VALUE))
+                    && defaults.effective(own, TopicSetting.FLUSH).equals("os")) {
+                problems.add(name + " promises an fsync: remove it, or set flush=commit");
+            }
+        }
+        if (chars > MAX_CHARS) {
+            problems.add(
+                    "the settings that begin with "
+                            + PREFIX
+                            + " have more than "
+                            + MAX_CHARS
+                            + " characters");
+        }
+        return problems;
+    }
+}
