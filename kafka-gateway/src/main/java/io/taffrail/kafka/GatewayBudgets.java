@@ -21,6 +21,10 @@ final class GatewayBudgets {
                                 "kafka_connections",
                                 "let programs share their clients",
                                 connections),
+                        watched(
+                                "kafka_partitions",
+                                "let consumers read fewer partitions",
+                                memory.slots()::use),
                         watched("kafka_members", "stop members", members),
                         watched("kafka_requests", "send smaller requests", memory.requests()::use),
                         watched(

@@ -87,12 +87,9 @@ final class GatewayFiles {
                 TlsContexts.trust(authorities));
     }
 
-    Optional<SslContext> listenerTls() {
-        return listener.map(CurrentSslContext::new);
-    }
-
-    Optional<SslContext> clusterTls() {
-        return cluster.map(CurrentSslContext::new);
+    GatewayTls contexts() {
+        return new GatewayTls(
+                listener.map(CurrentSslContext::new), cluster.map(CurrentSslContext::new));
     }
 
     /** Returns the value of the gateway's own Authorization header. */

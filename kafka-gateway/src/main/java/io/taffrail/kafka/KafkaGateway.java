@@ -1,81 +1,103 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka;
 
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.taffrail.kafka.cluster.Brokers;
+import io.taffrail.kafka.cluster.ProducerIds;
 import io.taffrail.kafka.coordinator.Coordinator;
 import io.taffrail.kafka.coordinator.Gateways;
+import io.taffrail.kafka.coordinator.Nodes;
+import io.taffrail.kafka.coordinator.Peers;
+import io.taffrail.kafka.coordinator.Topology;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.kafka.protocol.GroupReports;
+import io.taffrail.kafka.protocol.RequestMetrics;
 import io.taffrail.kafka.protocol.Services;
 import io.taffrail.kafka.protocol.Session;
+import io.taffrail.kafka.protocol.SilentProducers;
 import io.taffrail.kafka.server.Listener;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Running gateway. It keeps nothing that a restart would lose but the members of groups.
- * Thread-safe.
+ * Running gateway, in a process of its own or in that of a node. It stores nothing. Thread-safe.
  */
 public final class KafkaGateway implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGateway.class);
     private static final int FILE_CHECK_S = 10;
-    private static final int RELEASE_S = 3;
+    private static final int HAND_OVER_S = 5;
 
-    private final GatewaySettings settings;
-    private final GatewayFiles files;
     private final Memory memory;
+    private final GatewayTls tls;
     private final EventLoopGroup threads;
     private final Listener listener;
-    private final Gateways gateways;
+    private final Peers peers;
     private final Brokers brokers;
     private final Coordinator coordinator;
+    private final SilentProducers silentProducers = new SilentProducers();
     private final ScheduledExecutorService groupThread =
             Executors.newSingleThreadScheduledExecutor(
                     new DefaultThreadFactory("kafka-groups", true));
-    private final ScheduledExecutorService upkeep;
+    private final ScheduledThreadPoolExecutor upkeep =
+            new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("kafka-upkeep", true));
     private final CountDownLatch closed = new CountDownLatch(1);
 
+    /**
+     * Takes the address, without serving it.
+     *
+     * @param peersAt returns the brokers for the port that was bound
+     */
     private KafkaGateway(
-            GatewaySettings settings,
-            GatewayFiles files,
-            Memory memory,
-            EventLoopGroup threads,
-            Listener listener,
-            HostPort own) {
-        this.settings = settings;
-        this.files = files;
-        this.memory = memory;
-        this.threads = threads;
-        this.listener = listener;
-        this.gateways =
-                new Gateways(
-                        settings.gateways().isEmpty() ? List.of(own) : settings.gateways(), own);
-        this.brokers =
-                new Brokers(
-                        settings.bootstrap(),
-                        files.clusterTls(),
-                        memory.maxRequestBytes(),
-                        threads);
-        this.coordinator =
+            InetSocketAddress address,
+            List<HostPort> bootstrap,
+            GatewayTls tls,
+            long heapBytes,
+            IntFunction<Peers> peersAt)
+            throws IOException {
+        this.tls = tls;
+        memory = new Memory(heapBytes);
+        threads =
+                new MultiThreadIoEventLoopGroup(
+                        memory.threads(Runtime.getRuntime().availableProcessors()),
+                        new DefaultThreadFactory("kafka", true),
+                        NioIoHandler.newFactory());
+        listener = new Listener(memory, tls.listener(), threads);
+        try {
+            peers = peersAt.apply(listener.bind(address));
+            brokers = new Brokers(bootstrap, tls.cluster(), memory.maxRequestBytes(), threads);
+        } catch (IOException | RuntimeException e) {
+            stop(threads);
+            throw e;
+        }
+        coordinator =
                 new Coordinator(
-                        own.toString(), memory.groupBytes(), GroupReports::members, groupThread);
-        // A thread for each probe, because probes block.
-        this.upkeep =
-                Executors.newScheduledThreadPool(
-                        1 + gateways.others().size(),
-                        new DefaultThreadFactory("kafka-upkeep", true));
+                        address().toString(),
+                        memory.groupBytes(),
+                        GroupReports::members,
+                        groupThread);
+    }
+
+    /** Starts a gateway without metrics. */
+    public static KafkaGateway start(GatewaySettings settings) throws IOException {
+        return start(settings, new SimpleMeterRegistry());
     }
 
     /**
@@ -84,32 +106,50 @@ public final class KafkaGateway implements AutoCloseable {
      * @throws IllegalArgumentException if the settings would expose the cluster, or name no address
      *     for clients
      */
-    public static KafkaGateway start(GatewaySettings settings) throws IOException {
+    public static KafkaGateway start(GatewaySettings settings, MeterRegistry registry)
+            throws IOException {
         InetSocketAddress address = resolve(settings);
         GatewayFiles files = GatewayFiles.load(settings);
-        Memory memory = new Memory(Runtime.getRuntime().maxMemory());
-        EventLoopGroup threads =
-                new MultiThreadIoEventLoopGroup(
-                        memory.threads(Runtime.getRuntime().availableProcessors()),
-                        new DefaultThreadFactory("kafka", true),
-                        NioIoHandler.newFactory());
-        Listener listener = new Listener(memory, files.listenerTls(), threads);
-        try {
-            int port = listener.bind(address);
-            KafkaGateway gateway =
-                    new KafkaGateway(
-                            settings,
-                            files,
-                            memory,
-                            threads,
-                            listener,
-                            settings.advertised().orElse(settings.listen().withPort(port)));
-            gateway.serve();
-            return gateway;
-        } catch (IOException | RuntimeException e) {
-            stop(threads);
-            throw e;
-        }
+        KafkaGateway gateway =
+                new KafkaGateway(
+                        address,
+                        settings.bootstrap(),
+                        files.contexts(),
+                        Runtime.getRuntime().maxMemory(),
+                        port -> gateways(settings, port));
+        gateway.every(FILE_CHECK_S, files::refresh);
+        gateway.serve(files::authorization, settings.createsTopics(), registry);
+        return gateway;
+    }
+
+    /** Starts the gateway of a node, which has no identity of its own. */
+    public static KafkaGateway start(NodeSettings settings, MeterRegistry registry)
+            throws IOException {
+        GatewayTls tls =
+                settings.certificate().isPresent()
+                        ? new NodeCertificate(settings.certificate().get()).contexts()
+                        : GatewayTls.NONE;
+        Nodes nodes =
+                new Nodes(new Topology.Node(settings.brokerId(), settings.advertised(), null));
+        KafkaGateway gateway =
+                new KafkaGateway(
+                        new InetSocketAddress(settings.listen().host(), settings.listen().port()),
+                        List.of(settings.api()),
+                        tls,
+                        settings.heapBytes(),
+                        port -> nodes);
+        gateway.serve(Optional::empty, settings.createsTopics(), registry);
+        LOG.info(
+                "serving Kafka's protocol on {}, advertised as {}",
+                settings.listen(),
+                settings.advertised());
+        return gateway;
+    }
+
+    private static Gateways gateways(GatewaySettings settings, int port) {
+        HostPort own = settings.advertised().orElse(settings.listen().withPort(port));
+        return new Gateways(
+                settings.gateways().isEmpty() ? List.of(own) : settings.gateways(), own);
     }
 
     /** Stops the threads, which closes their sockets. */
@@ -140,23 +180,44 @@ public final class KafkaGateway implements AutoCloseable {
         return address;
     }
 
-    private void serve() {
+    private void serve(
+            Supplier<Optional<String>> authorization,
+            boolean createsTopics,
+            MeterRegistry registry) {
         every(1, brokers::connect);
-        every(FILE_CHECK_S, files::refresh);
-        gateways.others().forEach(other -> every(1, () -> gateways.probe(other)));
+        if (peers instanceof Gateways gateways) {
+            upkeep.setCorePoolSize(1 + gateways.others().size()); // probes block
+            gateways.others().forEach(other -> every(1, () -> gateways.probe(other)));
+        }
         coordinator.start();
         GatewayBudgets budgets = new GatewayBudgets(memory, listener::use, coordinator::use);
         every(1, () -> budgets.takeWarnings(System.nanoTime()).forEach(LOG::warn));
+        registerGauges(registry);
         Services services =
                 new Services(
                         brokers,
-                        files::authorization,
+                        authorization,
                         coordinator,
-                        gateways,
+                        peers,
+                        new ProducerIds(),
+                        silentProducers,
+                        new RequestMetrics(registry),
                         memory,
-                        settings.tls().isPresent(),
-                        settings.createsTopics());
+                        tls.listener().isPresent(),
+                        createsTopics);
         listener.accept(channel -> new Session(services, channel));
+    }
+
+    private void registerGauges(MeterRegistry registry) {
+        Gauge.builder("taffrail.kafka.connections", listener::connectionCount)
+                .description("Open connections of Kafka's clients")
+                .register(registry);
+        Gauge.builder("taffrail.kafka.groups", coordinator::groupCount)
+                .description("Groups of Kafka's clients whose members have joined here")
+                .register(registry);
+        Gauge.builder("taffrail.kafka.members", coordinator::memberCount)
+                .description("Members of the groups of Kafka's clients")
+                .register(registry);
     }
 
     private void every(int seconds, Runnable task) {
@@ -165,7 +226,7 @@ public final class KafkaGateway implements AutoCloseable {
 
     /** Returns the address for Kafka's clients. */
     public HostPort address() {
-        return gateways.self().address();
+        return peers.self().address();
     }
 
     /** Waits until the gateway is closed. */
@@ -173,17 +234,37 @@ public final class KafkaGateway implements AutoCloseable {
         closed.await();
     }
 
-    /** Ends all connections, and returns the leases of all groups. */
+    /** Leaves all groups with their members to the next gateway that they call. Blocks. */
+    public void handOverGroups() {
+        coordinator.handOver().completeOnTimeout(null, HAND_OVER_S, TimeUnit.SECONDS).join();
+    }
+
+    /**
+     * Continues to serve until producers with acks=0 have moved. Metadata must name other brokers
+     * by now.
+     */
+    public void awaitSilentProducers() {
+        if (closed.getCount() > 0) {
+            silentProducers.awaitRefresh();
+        }
+    }
+
+    /** Hands over all groups, and ends all connections after their writes. */
     @Override
     public synchronized void close() {
-        if (closed.getCount() > 0) {
-            listener.close();
-            coordinator.releaseAll().completeOnTimeout(null, RELEASE_S, TimeUnit.SECONDS).join();
-            upkeep.shutdownNow();
-            brokers.close();
-            stop(threads);
-            groupThread.shutdownNow();
-            closed.countDown();
+        if (closed.getCount() == 0) {
+            return;
         }
+        listener.stopAccepting();
+        if (peers instanceof Gateways gateways && gateways.leave()) {
+            awaitSilentProducers();
+        }
+        handOverGroups();
+        listener.close();
+        upkeep.shutdownNow();
+        brokers.close();
+        stop(threads);
+        groupThread.shutdownNow();
+        closed.countDown();
     }
 }

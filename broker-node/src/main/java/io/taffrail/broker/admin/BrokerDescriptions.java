@@ -37,6 +37,7 @@ final class BrokerDescriptions {
     /** Returns the address for clients. The broker must not be fenced. */
     static BrokerAddress clientAddress(BrokerEntry broker) {
         return BrokerAddress.newBuilder()
+                .setKafkaAddress(broker.kafkaAddress().map(HostPort::toString).orElse(""))
                 .setBrokerId(broker.brokerId())
                 .setAddress(address(broker))
                 .setRack(broker.rack().orElse(""))

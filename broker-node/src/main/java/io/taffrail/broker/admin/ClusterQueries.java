@@ -17,6 +17,7 @@ import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
+import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.broker.forward.ForwardedCalls;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ActiveController;
@@ -24,14 +25,19 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.PartitionerType;
+import io.taffrail.model.cluster.TopicEntry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -75,6 +81,9 @@ final class ClusterQueries {
                         .setFeatureLevel(image.featureLevel())
                         .setMaxFeatureLevel(image.maxFeatureLevel())
                         .setHealth(HealthFigures.of(image));
+        if (request.getIncludeDefaults()) {
+            response.setDefaultTopic(defaultTopic(image));
+        }
         view.activeControllerId().ifPresent(response::setActiveControllerId);
         Map<Integer, Integer> outOfSync = HealthFigures.outOfSync(image);
         Map<Integer, Integer> replicas = Removal.replicas(image);
@@ -103,6 +112,30 @@ final class ClusterQueries {
         return quorum.thenApply(found -> LossVerdict.of(losses, cluster, found))
                 .thenCombine(notices(image), HealthVerdict.Builder::addAllNotices)
                 .thenApply(verdict -> cluster.toBuilder().setVerdict(verdict).build());
+    }
+
+    private TopicDescription defaultTopic(MetadataImage image) {
+        int replicas = image.defaultReplicationFactor(configured("default.replication.factor"));
+        TopicEntry topic =
+                new TopicEntry(
+                        TopicId.parse(new UUID(1, 1).toString()),
+                        "default",
+                        new TreeMap<>(),
+                        PartitionerType.MURMUR2,
+                        replicas);
+        return new TopicDescriptions(facts.topicDefaults())
+                .description(topic, configured("default.partitions"))
+                .clearTopic()
+                .clearTopicId()
+                .build();
+    }
+
+    private int configured(String key) {
+        return facts.settings().stream()
+                .filter(setting -> setting.name().equals(key))
+                .mapToInt(setting -> Integer.parseInt(setting.value().strip()))
+                .findFirst()
+                .orElseThrow();
     }
 
     private CompletableFuture<List<HealthProblem>> notices(MetadataImage image) {

@@ -5,6 +5,7 @@ import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.v1.BrokerAddress;
 import io.taffrail.api.v1.PartitionLeader;
 import io.taffrail.api.v1.TopicLeaders;
+import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.partition.ServingFollowers;
@@ -17,7 +18,6 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -35,16 +35,18 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
     private final ClusterView view;
     private final Set<String> names;
     private final String rack;
+    private final boolean withReplicas;
     private final CallRights rights;
     private final Set<String> denied = new HashSet<>();
     private MetadataImage sent = MetadataImage.EMPTY;
     private boolean first = true;
 
-    TopicUpdateSource(ClusterView view, Collection<String> names, String rack, CallRights rights) {
-        this.rack = rack;
+    TopicUpdateSource(ClusterView view, WatchTopicsRequest request, CallRights rights) {
+        this.rack = request.getClientRack();
+        this.withReplicas = request.getIncludeReplicas();
         this.rights = rights;
         this.view = view;
-        this.names = new LinkedHashSet<>(names);
+        this.names = new LinkedHashSet<>(request.getTopicsList());
     }
 
     @Override
@@ -70,6 +72,7 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
 
     private WatchTopicsResponse stamped(WatchTopicsResponse.Builder response, MetadataImage now) {
         return response.setClusterId(view.clusterId())
+                .setFeatureLevel(withReplicas ? now.featureLevel() : 0)
                 .setVersion(MetadataTranslator.toProto(now.version()))
                 .build();
     }
@@ -143,6 +146,10 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
             partition.leader().ifPresent(leader::setLeaderId);
             ServingFollowers.inRack(rack, partition, image, id -> true)
                     .ifPresent(broker -> leader.setNearbyFollowerId(broker.brokerId()));
+            if (withReplicas) {
+                partition.replicas().forEach(replica -> leader.addReplicaIds(replica.brokerId()));
+                leader.addAllIsr(partition.isr());
+            }
             leaders.addPartitions(leader);
         }
         return leaders.build();

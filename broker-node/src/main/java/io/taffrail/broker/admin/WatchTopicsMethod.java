@@ -51,14 +51,15 @@ public final class WatchTopicsMethod {
             ServerCallStreamObserver<WatchTopicsResponse> observer,
             StreamLifetime lifetime) {
         List<String> names = request.getTopicsList();
-        InvalidArgument.unlessWithin(1, names.size(), MAX_TOPICS, "topics");
+        InvalidArgument.unlessWithin(
+                request.getIncludeReplicas() ? 0 : 1, names.size(), MAX_TOPICS, "topics");
         InvalidArgument.unlessWithin(
                 0, request.getClientRack().length(), MAX_RACK_LENGTH, "client_rack");
         CallRights rights = CallRights.current();
         Watch<WatchTopicsResponse> watch =
                 new Watch<>(
                         observer,
-                        new TopicUpdateSource(view, names, request.getClientRack(), rights),
+                        new TopicUpdateSource(view, request, rights),
                         executor,
                         LogServiceGrpc.getWatchTopicsMethod().getFullMethodName());
         watch.endWith(lifetime);

@@ -348,6 +348,7 @@ final class ConfigTable {
                                     RAFT_LISTEN,
                                     HTTP_LISTEN,
                                     INSECURE_LISTEN)),
+                    KafkaKeys.SECTION,
                     SecurityKeys.SECTION,
                     new ConfigSection(
                             "The cluster",

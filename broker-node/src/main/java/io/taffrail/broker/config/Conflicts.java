@@ -31,6 +31,12 @@ final class Conflicts {
     /** Maximum size of a request without its batch. */
     private static final long REQUEST_OVERHEAD_BYTES = 4 << 10;
 
+    static final String EXPOSED =
+            ", which other machines may reach, but this node does not"
+                    + " enforce TLS: secure it (docs/security.md), listen on 127.0.0.1 or"
+                    + " [::1], or set insecure.listen=true if only"
+                    + " trusted machines can reach this network";
+
     private final ConfigValues values;
     private final List<String> problems;
 
@@ -48,6 +54,7 @@ final class Conflicts {
         conflicts.enoughReplicas();
         conflicts.requestsHoldBatches();
         SecurityKeys.findConflicts(values, problems);
+        KafkaKeys.findConflicts(values, problems);
     }
 
     private void advertisedIsKnown() {
@@ -67,17 +74,15 @@ final class Conflicts {
     }
 
     private void listensForThisMachine(ConfigKey<HostPort> listener) {
-        if (values.sound(listener, INSECURE_LISTEN)
-                && SecurityKeys.isOpen(values)
-                && !values.get(INSECURE_LISTEN)
-                && !Hosts.isLoopback(values.get(listener).host())) {
-            problems.add(
-                    values.describe(listener)
-                            + ", which other machines may reach, but this node does not"
-                            + " enforce TLS: secure it (docs/security.md), listen on 127.0.0.1 or"
-                            + " [::1], or set insecure.listen=true if only"
-                            + " trusted machines can reach this network");
+        if (values.sound(listener, INSECURE_LISTEN) && isExposed(values, values.get(listener))) {
+            problems.add(values.describe(listener) + EXPOSED);
         }
+    }
+
+    static boolean isExposed(ConfigValues values, HostPort listener) {
+        return SecurityKeys.isOpen(values)
+                && !values.get(INSECURE_LISTEN)
+                && !Hosts.isLoopback(listener.host());
     }
 
     private void listenersDiffer() {

@@ -13,9 +13,14 @@ import java.util.Optional;
  *     {@code api}
  * @param raft address for the other controllers
  * @param http address for metrics and health
+ * @param kafka empty if the node does not serve Kafka's protocol
  */
 public record ListenConfig(
-        HostPort api, Optional<HostPort> advertisedApi, HostPort raft, HostPort http) {
+        HostPort api,
+        Optional<HostPort> advertisedApi,
+        HostPort raft,
+        HostPort http,
+        Optional<KafkaConfig> kafka) {
     /** Returns the address that others connect to, if the API listens on {@code boundPort}. */
     public HostPort advertised(int boundPort) {
         return advertisedApi.orElse(api.withPort(boundPort));

@@ -62,7 +62,8 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
                 values.get(ConfigTable.API_LISTEN),
                 values.get(ConfigTable.API_ADVERTISED),
                 values.get(ConfigTable.RAFT_LISTEN),
-                values.get(ConfigTable.HTTP_LISTEN));
+                values.get(ConfigTable.HTTP_LISTEN),
+                KafkaKeys.assemble(values));
     }
 
     private List<ControllerAddress> controllers() {

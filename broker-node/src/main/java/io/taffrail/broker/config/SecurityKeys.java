@@ -230,6 +230,11 @@ final class SecurityKeys {
                 List.of(ISSUER, AUDIENCE, JWKS));
     }
 
+    /** Returns whether callers need an identity, and tokens are not accepted. */
+    static boolean needsCertificates(ConfigValues values) {
+        return values.sound(CERTIFICATE, MODE, ISSUER) && !isOpen(values) && !isSet(values, ISSUER);
+    }
+
     private static void require(
             ConfigValues values,
             List<String> problems,

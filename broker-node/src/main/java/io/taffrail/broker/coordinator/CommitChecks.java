@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.broker.coordinator.LogViews.Lookup;
 import io.taffrail.broker.group.LogView;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,6 +27,8 @@ import java.util.concurrent.CompletableFuture;
  */
 final class CommitChecks {
     private static final Duration CONFIRMATION = Duration.ofSeconds(1);
+
+    private static final LogPosition START = new LogPosition(0, OptionalInt.empty());
 
     private final ClusterView cluster;
     private final LogViews views;
@@ -43,7 +47,16 @@ final class CommitChecks {
 
     /** Completes with a result for each position, in their order. Never fails. */
     CompletableFuture<List<Checked>> check(List<GroupPosition> positions) {
-        List<Checked> checked = againstMetadata(positions, false);
+        return check(positions, false);
+    }
+
+    CompletableFuture<List<Checked>> check(CommitRequest request) {
+        return check(request.getPositionsList(), GroupRules.isVerbatim(request, cluster.image()));
+    }
+
+    private CompletableFuture<List<Checked>> check(
+            List<GroupPosition> positions, boolean verbatim) {
+        List<Checked> checked = againstMetadata(positions, verbatim, false);
         if (checked.stream()
                 .allMatch(
                         each ->
@@ -54,21 +67,36 @@ final class CommitChecks {
         return cluster.confirmed(CONFIRMATION)
                 .thenCompose(
                         confirmed ->
-                                againstLogs(againstMetadata(positions, confirmed.isPresent())));
+                                againstLogs(
+                                        againstMetadata(
+                                                positions, verbatim, confirmed.isPresent())));
     }
 
-    private List<Checked> againstMetadata(List<GroupPosition> positions, boolean confirmed) {
-        return positions.stream().map(position -> againstMetadata(position, confirmed)).toList();
+    private List<Checked> againstMetadata(
+            List<GroupPosition> positions, boolean verbatim, boolean confirmed) {
+        return positions.stream()
+                .map(position -> againstMetadata(position, verbatim, confirmed))
+                .toList();
     }
 
     /**
      * Checks that the partition and the epoch exist. An owner is refused only for certain, because
      * it takes a refusal as final.
      */
-    private Checked againstMetadata(GroupPosition position, boolean confirmed) {
+    private Checked againstMetadata(GroupPosition position, boolean verbatim, boolean confirmed) {
         boolean isOwner = position.getGrant() != 0; // then the group itself knows the partition
         Optional<Progress> progress =
-                isOwner ? Optional.of(GroupTranslator.toModel(position)) : withTopicId(position);
+                isOwner
+                        ? Optional.of(GroupTranslator.toModel(position))
+                        : withTopicId(position).map(sent -> verbatim ? keptVerbatim(sent) : sent);
+        if (!verbatim
+                && position.getPosition().getOffset()
+                        < 0) { // the client's broker has newer metadata
+            return new Checked.Refused(
+                    LogFailure.of(
+                            LogError.LEADER_UNKNOWN,
+                            "the coordinator does not know the new feature level yet"));
+        }
         Optional<LogFailure> refusal =
                 progress.isPresent()
                         ? unknownEpoch(progress.get())
@@ -86,6 +114,25 @@ final class CommitChecks {
                                 LogError.LEADER_UNKNOWN,
                                 "the coordinator does not know the topic or the leader epoch, and"
                                         + " no controller answers"));
+    }
+
+    /**
+     * Believes the epoch only if an unclean election has followed it, because Sarama repeats an old
+     * one with every later offset.
+     */
+    private Progress keptVerbatim(Progress sent) {
+        LogPosition position = sent.position();
+        if (position.offset() < 0) {
+            return sent.keptVerbatim(START);
+        }
+        int epoch = position.leaderEpoch().orElse(-1);
+        boolean mayBeLost =
+                cluster.image()
+                        .partition(sent.partition().topicId(), sent.partition().partition())
+                        .filter(entry -> epoch >= 0 && epoch < entry.uncleanEpoch())
+                        .isPresent();
+        return sent.keptVerbatim(
+                mayBeLost ? position : new LogPosition(position.offset(), OptionalInt.empty()));
     }
 
     /** Returns the position, or empty if this broker does not know its partition. */
@@ -138,11 +185,14 @@ final class CommitChecks {
         }
         Progress sent = ((Checked.Passed) checked).progress();
         Optional<LogFailure> refusal = view.get().refusal(sent.position());
-        if (refusal.isPresent()) {
+        if (refusal.isEmpty()) {
+            return new Checked.Passed(sent.at(view.get().withEpoch(sent.position())));
+        }
+        if (sent.verbatim().isEmpty()) {
             return new Checked.Refused(refusal.get());
         }
-        LogPosition position = view.get().withEpoch(sent.position());
-        return new Checked.Passed(
-                new Progress(sent.topic(), sent.partition(), 0, position, sent.metadata()));
+        return sent.position().leaderEpoch().isPresent()
+                ? checked
+                : new Checked.Passed(sent.at(START));
     }
 }

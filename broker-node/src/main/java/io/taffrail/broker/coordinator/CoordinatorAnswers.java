@@ -75,6 +75,16 @@ final class CoordinatorAnswers {
             case DELETE ->
                     delete(coordinator, request.getDelete())
                             .thenApply(answer -> response.setDelete(answer).build());
+            case DELETE_OFFSETS ->
+                    coordinator
+                            .ask(GroupTranslator.toModel(request.getDeleteOffsets()))
+                            .thenCompose(CoordinatorAnswers::orFail)
+                            .thenApply(
+                                    done ->
+                                            response.setDelete(
+                                                            DeleteGroupResponse
+                                                                    .getDefaultInstance())
+                                                    .build());
             case LEASE ->
                     lease(coordinator, request.getLease())
                             .thenApply(answer -> response.setLease(answer).build());
@@ -118,7 +128,7 @@ final class CoordinatorAnswers {
 
     private CompletableFuture<CommitResponse> commit(
             GroupCoordinator coordinator, CommitRequest request, Optional<String> principal) {
-        return checks.check(request.getPositionsList())
+        return checks.check(request)
                 .thenCompose(checked -> commit(coordinator, request, checked, principal));
     }
 

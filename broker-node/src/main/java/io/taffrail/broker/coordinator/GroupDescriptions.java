@@ -105,6 +105,7 @@ final class GroupDescriptions {
         return summary.setKind(GroupKind.GROUP_KIND_LEASED)
                 .setState(state(report.get()))
                 .setLeaseHolder(entry.lease().orElseThrow().holder())
+                .setLeaseHandedOver(entry.lease().orElseThrow().handover().isPresent())
                 .setLeaseProtocol(report.get().protocol())
                 .build();
     }
@@ -271,6 +272,9 @@ final class GroupDescriptions {
         GroupPartition.Builder described = GroupPartition.newBuilder();
         Optional<Claim> claim = state.table().claim(groupId, partition);
         claim.map(Claim::metadata).ifPresent(position::setMetadata);
+        claim.flatMap(Claim::verbatim)
+                .map(GroupTranslator::toProto)
+                .ifPresent(described::setVerbatimPosition);
         claim.filter(Claim::hasPosition)
                 .map(Claim::position)
                 .map(GroupTranslator::toProto)

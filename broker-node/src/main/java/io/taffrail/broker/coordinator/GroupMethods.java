@@ -8,6 +8,8 @@ import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
+import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
+import io.taffrail.api.v1.DeleteGroupOffsetsResponse;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DeleteGroupResponse;
 import io.taffrail.api.v1.DescribeGroupRequest;
@@ -24,6 +26,7 @@ import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.ResourceKind;
 import java.util.List;
 import java.util.NavigableMap;
@@ -74,7 +77,9 @@ final class GroupMethods {
                 MethodDefinitions.unary(GroupServiceGrpc.getDescribeGroupMethod(), this::describe),
                 MethodDefinitions.unary(
                         GroupServiceGrpc.getResetGroupOffsetsMethod(), resets::reset),
-                MethodDefinitions.unary(GroupServiceGrpc.getDeleteGroupMethod(), this::delete));
+                MethodDefinitions.unary(GroupServiceGrpc.getDeleteGroupMethod(), this::delete),
+                MethodDefinitions.unary(
+                        GroupServiceGrpc.getDeleteGroupOffsetsMethod(), this::deleteOffsets));
     }
 
     private ServerMethodDefinition<?, ?> join() {
@@ -191,6 +196,19 @@ final class GroupMethods {
                         request.getGroupId(),
                         AskCoordinatorRequest.newBuilder().setDelete(request).build())
                 .thenApply(AskCoordinatorResponse::getDelete);
+    }
+
+    private CompletableFuture<DeleteGroupOffsetsResponse> deleteOffsets(
+            DeleteGroupOffsetsRequest request) {
+        try {
+            GroupRules.check(request);
+        } catch (RefusedException e) {
+            return CoordinatorAnswers.fail(e.failure());
+        }
+        return router.askAbout(
+                        request.getGroupId(),
+                        AskCoordinatorRequest.newBuilder().setDeleteOffsets(request).build())
+                .thenApply(done -> DeleteGroupOffsetsResponse.getDefaultInstance());
     }
 
     /** Returns a request whose answer names only what the caller may describe. */

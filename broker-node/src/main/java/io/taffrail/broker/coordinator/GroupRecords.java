@@ -13,6 +13,7 @@ import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.GroupEntry;
 import io.taffrail.broker.group.GroupLease;
 import io.taffrail.broker.group.GroupRecord;
+import io.taffrail.broker.group.Handover;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.UnknownFields;
 import io.taffrail.broker.group.WriterEntry;
@@ -122,6 +123,8 @@ final class GroupRecords {
                 .setNumber(lease.number())
                 .setHolder(lease.holder())
                 .setProtocol(lease.protocol())
+                .setHandover(GroupTranslator.stateOf(lease.handover()))
+                .setHandoverMs(lease.handover().map(Handover::waitMs).orElse(0))
                 .build();
     }
 
@@ -139,6 +142,7 @@ final class GroupRecords {
             stored.setPosition(GroupTranslator.toProto(claim.position()));
         }
         claim.commitTimeMs().ifPresent(stored::setCommitTimeMs);
+        claim.verbatim().map(GroupTranslator::toProto).ifPresent(stored::setVerbatim);
         return stored.build();
     }
 
@@ -196,7 +200,11 @@ final class GroupRecords {
     }
 
     private static GroupLease lease(StoredLease stored) {
-        return new GroupLease(stored.getNumber(), stored.getHolder(), stored.getProtocol());
+        return new GroupLease(
+                stored.getNumber(),
+                stored.getHolder(),
+                stored.getProtocol(),
+                GroupTranslator.toHandover(stored.getHandover(), stored.getHandoverMs()));
     }
 
     private static Claim claim(StoredClaim stored) {
@@ -214,6 +222,9 @@ final class GroupRecords {
                 stored.hasCommitTimeMs()
                         ? OptionalLong.of(stored.getCommitTimeMs())
                         : OptionalLong.empty(),
+                stored.hasVerbatim()
+                        ? Optional.of(GroupTranslator.toModel(stored.getVerbatim()))
+                        : Optional.empty(),
                 KeptFields.of(stored.getUnknownFields()));
     }
 

@@ -234,7 +234,7 @@ final class GroupRouter implements GroupAccess, WriterAccess {
     public CompletableFuture<CommitResponse> commit(
             CommitRequest request, Optional<String> principal) {
         try {
-            GroupRules.check(request);
+            GroupRules.check(request, cluster.image());
             if (request.getAllowRewind() || request.getLease() != 0) {
                 GroupRules.checkLeaseLevel(cluster.image());
             }

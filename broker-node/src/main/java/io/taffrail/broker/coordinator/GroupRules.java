@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.Assignor;
 import io.taffrail.api.v1.CommitRequest;
+import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
 import io.taffrail.api.v1.GroupMember;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinRequest;
@@ -13,6 +14,7 @@ import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.Member;
@@ -35,6 +37,7 @@ import java.util.UUID;
 public final class GroupRules {
     private static final int MAX_ID_BYTES = GroupIds.MAX_BYTES;
     private static final int MAX_METADATA_BYTES = 4_096;
+    private static final int MAX_HANDOVER_BYTES = 512 << 10;
     private static final int MAX_POSITIONS = 10_000;
     private static final int MAX_REPORTED_MEMBERS = 10_000;
     private static final int MAX_REPORTED_BYTES = 1_024;
@@ -126,7 +129,25 @@ public final class GroupRules {
         }
     }
 
-    static void check(CommitRequest request) throws RefusedException {
+    static boolean isVerbatim(CommitRequest request, MetadataImage image) {
+        return request.getVerbatim() && image.featureLevel() >= FeatureLevel.KAFKA_GROUPS;
+    }
+
+    static void check(DeleteGroupOffsetsRequest request) throws RefusedException {
+        require(
+                request.getPartitionsCount() <= MAX_POSITIONS,
+                "partitions",
+                "there may be at most " + MAX_POSITIONS);
+        for (int i = 0; i < request.getPartitionsCount(); i++) {
+            checkPartition(request.getPartitions(i), "partitions", i);
+        }
+    }
+
+    static void check(CommitRequest request, MetadataImage image) throws RefusedException {
+        require(
+                request.getAllowRewind() || !request.getVerbatim(),
+                "verbatim",
+                "needs allow_rewind");
         checkGroupId(request.getGroupId(), "group_id");
         int count = request.getPositionsCount();
         require(
@@ -136,7 +157,16 @@ public final class GroupRules {
         checkNotNegative(request.getLease(), "lease");
         boolean withoutGrants = request.getAllowRewind() || request.getLease() != 0;
         for (int i = 0; i < count; i++) {
-            checkCommitted(request.getPositions(i), i);
+            GroupPosition position = request.getPositions(i);
+            boolean isAllowedNegative =
+                    position.getPosition().getOffset() < 0 && isVerbatim(request, image);
+            checkCommitted(
+                    isAllowedNegative
+                            ? position.toBuilder()
+                                    .setPosition(Position.getDefaultInstance())
+                                    .build()
+                            : position,
+                    i);
             if (withoutGrants && request.getPositions(i).getGrant() != 0) {
                 throw refused("positions", i, "grant", "must be 0 with allow_rewind or a lease");
             }
@@ -156,6 +186,11 @@ public final class GroupRules {
                 request.getLease() != 0 || !request.getRelease(),
                 "lease",
                 "is required for a release");
+        require(
+                request.getHandover().size() <= MAX_HANDOVER_BYTES,
+                "handover",
+                "has more than %d bytes".formatted(MAX_HANDOVER_BYTES));
+        checkWithin(MAX_REJOIN_TIMEOUT_MS, request.getHandoverMs(), "handover_ms");
         checkLength(MAX_ID_BYTES, request.getProtocol(), "protocol");
         require(
                 request.getMembersCount() <= MAX_REPORTED_MEMBERS,

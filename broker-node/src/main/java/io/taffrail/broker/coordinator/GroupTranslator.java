@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AssignmentChanges;
 import io.taffrail.api.v1.Assignor;
+import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
 import io.taffrail.api.v1.GroupMember;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinResponse;
@@ -17,6 +19,7 @@ import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.GroupStart;
+import io.taffrail.broker.group.Handover;
 import io.taffrail.broker.group.LeaseReport;
 import io.taffrail.broker.group.Message;
 import io.taffrail.broker.group.PartitionId;
@@ -25,9 +28,13 @@ import io.taffrail.broker.group.Reply;
 import io.taffrail.broker.group.Terms;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
@@ -164,7 +171,28 @@ final class GroupTranslator {
                         request.getProtocol(),
                         request.getRebalancing(),
                         request.getMembersCount(),
-                        request.getMembersList().stream().map(GroupTranslator::toModel).toList()));
+                        request.getMembersList().stream().map(GroupTranslator::toModel).toList()),
+                toHandover(request.getHandover(), request.getHandoverMs()));
+    }
+
+    static Optional<Handover> toHandover(ByteString state, int waitMs) {
+        return unlessEmpty(state.toString(StandardCharsets.ISO_8859_1))
+                .map(text -> new Handover(text, waitMs));
+    }
+
+    static ByteString stateOf(Optional<Handover> handover) {
+        return ByteString.copyFrom(
+                handover.map(Handover::state).orElse(""), StandardCharsets.ISO_8859_1);
+    }
+
+    static Event.DeletePositions toModel(DeleteGroupOffsetsRequest request) {
+        Map<String, List<Integer>> partitions = new TreeMap<>();
+        for (GroupPosition each : request.getPartitionsList()) {
+            partitions
+                    .computeIfAbsent(each.getTopic(), topic -> new ArrayList<>())
+                    .add(each.getPartition());
+        }
+        return new Event.DeletePositions(request.getGroupId(), partitions, request.getLease());
     }
 
     private static LeaseReport.Reported toModel(LeasedMember leased) {
@@ -184,6 +212,7 @@ final class GroupTranslator {
     static LeaseGroupResponse toProto(Reply.Leased leased) {
         return LeaseGroupResponse.newBuilder()
                 .setLease(leased.number())
+                .setHandover(stateOf(leased.handover()))
                 .setTimeoutMs(Math.toIntExact(leased.timeoutMs()))
                 .build();
     }

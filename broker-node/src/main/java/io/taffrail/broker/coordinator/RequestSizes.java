@@ -40,7 +40,9 @@ final class RequestSizes {
         long bytes =
                 REQUEST
                         + 2L * request.getSerializedSize()
-                        + ofItems(request.getSetPositions().getPositionsCount());
+                        + ofItems(
+                                request.getSetPositions().getPositionsCount()
+                                        + request.getDeleteOffsets().getPartitionsCount());
         for (GroupPosition position : request.getCommit().getPositionsList()) {
             bytes += position.getGrant() == 0 ? ITEM + LOOKUP : ITEM;
         }

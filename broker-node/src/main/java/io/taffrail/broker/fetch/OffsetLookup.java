@@ -153,7 +153,9 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
     }
 
     private OffsetResult.Builder result(ReadableLog log) {
-        return named(asked).setTopicId(log.partition().topicId().toString());
+        return named(asked)
+                .setTopicId(log.partition().topicId().toString())
+                .setLogStartOffset(asked.getIncludeLogStart() ? log.logStartOffset() : 0);
     }
 
     private static OffsetResult.Builder named(OffsetQuery asked) {

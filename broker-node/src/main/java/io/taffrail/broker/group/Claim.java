@@ -17,6 +17,7 @@ import java.util.OptionalLong;
  * @param start where the group starts, while that offset is not known (G7)
  * @param metadata data of the application, stored with the position
  * @param commitTimeMs time of the last commit that changed the position
+ * @param verbatim position as it was sent, if the last change was a verbatim commit (G16)
  */
 public record Claim(
         Optional<String> owner,
@@ -26,6 +27,7 @@ public record Claim(
         Optional<GroupStart> start,
         String metadata,
         OptionalLong commitTimeMs,
+        Optional<LogPosition> verbatim,
         UnknownFields unknown) {
     private static final LogPosition NOWHERE = new LogPosition(0, OptionalInt.empty());
 
@@ -39,6 +41,7 @@ public record Claim(
                 Optional.empty(),
                 "",
                 OptionalLong.empty(),
+                Optional.empty(),
                 UnknownFields.NONE);
     }
 
@@ -52,13 +55,22 @@ public record Claim(
                 Optional.of(start),
                 "",
                 OptionalLong.empty(),
+                Optional.empty(),
                 UnknownFields.NONE);
     }
 
     /** Returns the claim with the position that the partition's leader found. */
     Claim found(LogPosition at) {
         return new Claim(
-                owner, principal, grant, at, Optional.empty(), metadata, commitTimeMs, unknown);
+                owner,
+                principal,
+                grant,
+                at,
+                Optional.empty(),
+                metadata,
+                commitTimeMs,
+                verbatim,
+                unknown);
     }
 
     Claim ownedBy(String memberId, Optional<String> ofMember, long newGrant) {
@@ -70,6 +82,7 @@ public record Claim(
                 start,
                 metadata,
                 commitTimeMs,
+                verbatim,
                 unknown);
     }
 
@@ -82,6 +95,7 @@ public record Claim(
                 start,
                 metadata,
                 commitTimeMs,
+                verbatim,
                 unknown);
     }
 
@@ -94,17 +108,32 @@ public record Claim(
                 Optional.empty(),
                 data,
                 OptionalLong.of(timeMs),
+                Optional.empty(),
                 unknown);
     }
 
     /** Returns the claim at another position, under a new grant (G1). */
     Claim movedTo(LogPosition to, long newGrant) {
         return new Claim(
-                owner, principal, newGrant, to, Optional.empty(), "", commitTimeMs, unknown);
+                owner,
+                principal,
+                newGrant,
+                to,
+                Optional.empty(),
+                "",
+                commitTimeMs,
+                Optional.empty(),
+                unknown);
+    }
+
+    Claim withVerbatim(Optional<LogPosition> sent) {
+        return new Claim(
+                owner, principal, grant, position, start, metadata, commitTimeMs, sent, unknown);
     }
 
     Claim withMetadata(String data) {
-        return new Claim(owner, principal, grant, position, start, data, commitTimeMs, unknown);
+        return new Claim(
+                owner, principal, grant, position, start, data, commitTimeMs, verbatim, unknown);
     }
 
     /** Returns whether the position is known, so that the partition can be given to a member. */

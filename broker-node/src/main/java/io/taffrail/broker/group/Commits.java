@@ -94,7 +94,8 @@ final class Commits {
                     groupId,
                     progress.partition(),
                     Claim.startingAt(draft.nextGrant(), progress.position())
-                            .committed(progress.position(), progress.metadata(), nowMs));
+                            .committed(progress.position(), progress.metadata(), nowMs)
+                            .withVerbatim(progress.verbatim()));
         }
         return refusal;
     }
@@ -127,10 +128,14 @@ final class Commits {
         if (!claim.hasPosition()) {
             return write(draft, groupId, progress, claim, to);
         }
-        if (to.offset() == claim.position().offset() && to.leaderEpoch().isEmpty()) {
+        boolean isBeyondEnd = progress.verbatim().orElse(to).offset() > to.offset();
+        if (isBeyondEnd
+                || (to.offset() == claim.position().offset() && to.leaderEpoch().isEmpty())) {
             to = claim.position(); // keeps its epoch
         }
-        if (to.equals(claim.position()) && progress.metadata().equals(claim.metadata())) {
+        if (to.equals(claim.position())
+                && progress.verbatim().equals(claim.verbatim())
+                && progress.metadata().equals(claim.metadata())) {
             return Optional.empty();
         }
         if (claim.position().isAfter(to)) {
@@ -147,7 +152,8 @@ final class Commits {
             draft.put(
                     groupId,
                     progress.partition(),
-                    claim.committed(to, progress.metadata(), draft.now().wallMs()));
+                    claim.committed(to, progress.metadata(), draft.now().wallMs())
+                            .withVerbatim(progress.verbatim()));
         }
         return refusal;
     }

@@ -44,6 +44,8 @@ public final class Coordinator {
             return Resets.reset(draft, reset);
         } else if (event instanceof Event.Delete delete) {
             return delete(draft, delete);
+        } else if (event instanceof Event.DeletePositions delete) {
+            return Resets.delete(draft, delete);
         } else if (event instanceof Event.Transact transact) {
             return Transactions.decide(draft, transact);
         } else if (event instanceof Event.Resolve resolve) {

@@ -59,7 +59,10 @@ public record CoordinatorState(
                     renewals =
                             renewals.plus(
                                     groupId,
-                                    Renewal.of(LeaseReport.unknown(lease.get()), now, timeouts));
+                                    Renewal.of(
+                                            LeaseReport.unknown(lease.get()),
+                                            now,
+                                            lease.get().timeoutMs(timeouts)));
                 }
             }
         }

@@ -65,7 +65,25 @@ public sealed interface Event {
      *
      * @param number lease to renew or return, or 0 to take one
      */
-    record Lease(String groupId, String holder, long number, boolean releases, LeaseReport report)
+    record Lease(
+            String groupId,
+            String holder,
+            long number,
+            boolean releases,
+            LeaseReport report,
+            Optional<Handover> handover)
+            implements Event {
+        public Lease(
+                String groupId, String holder, long number, boolean releases, LeaseReport report) {
+            this(groupId, holder, number, releases, report, Optional.empty());
+        }
+    }
+
+    /**
+     * A client deletes positions, by topic name. Answered with {@link Reply.Done} or {@link
+     * Reply.Refused}.
+     */
+    record DeletePositions(String groupId, Map<String, List<Integer>> partitions, long lease)
             implements Event {}
 
     /**

@@ -84,7 +84,10 @@ public final class GroupTable {
     }
 
     private static long size(String groupId, Optional<GroupEntry> entry) {
-        return entry.isPresent() ? Sizes.ofGroup(groupId, entry.get().knownTopics()) : 0;
+        return entry.isPresent()
+                ? Sizes.ofGroup(groupId, entry.get().knownTopics())
+                        + entry.get().lease().map(GroupLease::handoverBytes).orElse(0)
+                : 0;
     }
 
     /** Returns an estimate of the heap that the table occupies. */

@@ -3,6 +3,7 @@ package io.taffrail.broker.group;
 
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -20,14 +21,38 @@ final class Leases {
         if (event.number() != 0 && !isPresent(present, event.number())) {
             return event.releases() ? Reply.Leased.NONE : new Reply.Refused(lost(event.groupId()));
         }
-        if (present.isPresent() && !present.get().holder().equals(event.holder())) {
+        if (present.isPresent()
+                && present.get().handover().isEmpty()
+                && !present.get().holder().equals(event.holder())) {
             return new Reply.Refused(taken(draft, event.groupId(), present.get()));
         }
         if (event.releases()) {
-            present.ifPresent(lease -> end(draft, event.groupId()));
+            present.ifPresent(lease -> release(draft, event, lease));
             return Reply.Leased.NONE;
         }
-        return event.number() == 0 ? take(draft, event) : renew(draft, event, event.number());
+        if (event.number() == 0) {
+            return take(draft, event);
+        }
+        renew(draft, event, draft.timeouts().leaseMs());
+        return new Reply.Leased(event.number(), draft.timeouts().leaseMs());
+    }
+
+    private static void release(Draft draft, Event.Lease event, GroupLease lease) {
+        String groupId = event.groupId();
+        GroupLease left =
+                new GroupLease(
+                        lease.number(),
+                        lease.holder(),
+                        event.report().protocol(),
+                        event.handover());
+        if (event.handover().isEmpty()
+                || draft.metadata().featureLevel() < FeatureLevel.KAFKA_GROUPS
+                || Growth.ofStored(draft, groupId, left.handoverBytes()).isPresent()) {
+            end(draft, groupId);
+            return;
+        }
+        draft.put(groupId, draft.table().group(groupId).orElseThrow().leased(left));
+        renew(draft, event, left.timeoutMs(draft.timeouts()));
     }
 
     private static Reply take(Draft draft, Event.Lease event) {
@@ -46,21 +71,22 @@ final class Leases {
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
         }
+        Optional<Handover> handover = of(draft, groupId).flatMap(GroupLease::handover);
         GroupLease lease =
                 new GroupLease(draft.nextGrant(), event.holder(), event.report().protocol());
         draft.create(groupId, OptionalLong.empty());
         draft.put(groupId, draft.table().group(groupId).orElseThrow().leased(lease));
-        return renew(draft, event, lease.number());
+        renew(draft, event, draft.timeouts().leaseMs());
+        return new Reply.Leased(lease.number(), draft.timeouts().leaseMs(), handover);
     }
 
     /** Renews a lease, also if there is no room for its members, which are only shown. */
-    private static Reply renew(Draft draft, Event.Lease event, long number) {
-        Renewal renewal = Renewal.of(event.report(), draft.now(), draft.timeouts());
+    private static void renew(Draft draft, Event.Lease event, long timeoutMs) {
+        Renewal renewal = Renewal.of(event.report(), draft.now(), timeoutMs);
         if (Growth.ofLease(draft, event.groupId(), renewal.bytes()).isPresent()) {
-            renewal = Renewal.of(event.report().withoutMembers(), draft.now(), draft.timeouts());
+            renewal = Renewal.of(event.report().withoutMembers(), draft.now(), timeoutMs);
         }
         draft.put(event.groupId(), renewal);
-        return new Reply.Leased(number, draft.timeouts().leaseMs());
     }
 
     /** Ends the leases that were not renewed in time. */
@@ -111,7 +137,9 @@ final class Leases {
     }
 
     private static boolean isPresent(Optional<GroupLease> lease, long number) {
-        return lease.isPresent() && lease.get().number() == number;
+        return lease.isPresent()
+                && lease.get().number() == number
+                && lease.get().handover().isEmpty();
     }
 
     private static LogFailure lost(String groupId) {

@@ -8,7 +8,7 @@ package io.taffrail.broker.group;
  * @param bytes estimate of the heap that the lease occupies with its report
  */
 public record Renewal(long deadlineMs, LeaseReport report, long bytes) {
-    static Renewal of(LeaseReport report, Moment now, GroupTimeouts timeouts) {
-        return new Renewal(now.ms() + timeouts.leaseMs(), report, Sizes.ofLease(report));
+    static Renewal of(LeaseReport report, Moment now, long timeoutMs) {
+        return new Renewal(now.ms() + timeoutMs, report, Sizes.ofLease(report));
     }
 }

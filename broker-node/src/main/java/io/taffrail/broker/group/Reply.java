@@ -23,9 +23,13 @@ public sealed interface Reply {
     record Reset(Map<PartitionId, LogPosition> before) implements Reply {}
 
     /** Lease that the caller holds, and the time after which it ends without a renewal. */
-    record Leased(long number, long timeoutMs) implements Reply {
+    record Leased(long number, long timeoutMs, Optional<Handover> handover) implements Reply {
         /** Answer to a release. */
         static final Leased NONE = new Leased(0, 0);
+
+        Leased(long number, long timeoutMs) {
+            this(number, timeoutMs, Optional.empty());
+        }
     }
 
     /** An earlier attempt of the same call has opened this writer. */

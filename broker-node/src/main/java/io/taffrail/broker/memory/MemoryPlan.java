@@ -51,6 +51,11 @@ public record MemoryPlan(long heapBytes, long directBytes) {
         return Math.min(8 << 20, heapBytes / 64);
     }
 
+    /** Returns the heap that Kafka's protocol divides, as a gateway divides its own. */
+    public long kafkaBytes() {
+        return heapBytes / 4;
+    }
+
     /** Returns the heap for large unary calls in progress. */
     public long pendingCallBytes() {
         return heapBytes / 4;

@@ -157,12 +157,20 @@ public final class Broker implements AutoCloseable {
      * this broker. Completes after some seconds even if no other broker took over, and never fails.
      */
     public CompletableFuture<Void> handOver() {
+        return moveLeaderships().thenRun(this::handedOver);
+    }
+
+    /**
+     * First part of {@link #handOver}. Until {@link #handedOver}, this broker still forwards
+     * requests.
+     */
+    CompletableFuture<Void> moveLeaderships() {
         membership.readiness().onStopping();
         held.replicas().beginHandOver();
         LOG.info(
                 "stopping: handing over the leadership of {} partitions",
                 held.replicas().counts().leading());
-        return leave().thenRun(this::handedOver);
+        return leave();
     }
 
     /**
@@ -186,7 +194,7 @@ public final class Broker implements AutoCloseable {
                 .thenCompose(none -> membership.leave());
     }
 
-    private void handedOver() {
+    void handedOver() {
         LogFailure why =
                 LogFailure.of(
                         LogError.SHUTTING_DOWN, "broker " + setting.brokerId() + " is stopping");

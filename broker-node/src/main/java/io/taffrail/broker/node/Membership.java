@@ -12,10 +12,12 @@ import io.taffrail.broker.replication.Replicas;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -41,6 +43,7 @@ final class Membership {
     private final ClusterLinks links;
     private final HeldReplicas held;
     private final AtomicLong brokerEpoch;
+    private final Consumer<String> onDeath;
     private final BrokerSession session;
     private final Readiness readiness;
     private final DataDirectoryWatch disk;
@@ -61,6 +64,7 @@ final class Membership {
         this.setting = setting;
         this.links = links;
         this.held = held;
+        this.onDeath = onDeath;
         this.brokerEpoch = brokerEpoch;
         session =
                 new BrokerSession(
@@ -120,13 +124,20 @@ final class Membership {
     private BrokerIdentity identity() {
         NodeConfig config = setting.config();
         UUID incarnationId = setting.environment().machine().newId();
+        List<Endpoint> endpoints = new ArrayList<>();
+        endpoints.add(
+                new Endpoint(
+                        Endpoint.Kind.API, config.listen().advertised(setting.listen().port())));
+        config.listen()
+                .kafka()
+                .ifPresent(
+                        kafka ->
+                                endpoints.add(
+                                        new Endpoint(Endpoint.Kind.KAFKA, kafka.advertised())));
         return new BrokerIdentity(
                 setting.brokerId(),
                 incarnationId,
-                List.of(
-                        new Endpoint(
-                                Endpoint.Kind.API,
-                                config.listen().advertised(setting.listen().port()))),
+                endpoints,
                 config.rack(),
                 SoftwareVersion.text(),
                 config.replication().limits());
@@ -184,6 +195,12 @@ final class Membership {
 
         @Override
         public void applyImage(MetadataImage image) throws IOException {
+            if (setting.config().listen().kafka().isPresent()
+                    && image.featureLevel() < FeatureLevel.KAFKA_ENDPOINTS) {
+                onDeath.accept(
+                        "kafka.listen needs feature level %d, but the cluster has %d: remove the setting, upgrade all nodes, and run 'taffrail cluster finalize' first"
+                                .formatted(FeatureLevel.KAFKA_ENDPOINTS, image.featureLevel()));
+            }
             held.reachLevelOf(image, setting);
             throttle(image);
             opened = opened || mayOpen(image);

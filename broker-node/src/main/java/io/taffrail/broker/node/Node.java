@@ -5,6 +5,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.taffrail.broker.config.ControllerAddress;
+import io.taffrail.broker.config.KafkaConfig;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.Role;
 import io.taffrail.broker.http.HttpEndpoints;
@@ -63,6 +64,7 @@ public final class Node implements AutoCloseable {
     private final Optional<Broker> broker;
     private final ApiServer api;
     private final HttpEndpoints http;
+    private Optional<KafkaPort> kafka = Optional.empty();
 
     /**
      * Starts a node. It may not be ready yet when this returns.
@@ -342,6 +344,48 @@ public final class Node implements AutoCloseable {
         }
     }
 
+    /**
+     * Serves Kafka's protocol, if this is a broker with kafka.listen. Stops the node if that fails.
+     */
+    void serveKafka(KafkaPort.Starter starter) throws NodeStartException {
+        if (broker.isEmpty() || config.listen().kafka().isEmpty()) {
+            return;
+        }
+        try {
+            kafka = Optional.of(starter.start(kafkaSite(config.listen().kafka().get())));
+            started.add(kafka.get());
+        } catch (IOException e) {
+            stop();
+            throw new NodeStartException(
+                    e.getMessage() + ". Choose another address with kafka.listen", e);
+        }
+    }
+
+    private KafkaPort.Site kafkaSite(KafkaConfig wanted) throws IOException {
+        HostPort own = api.address();
+        if (InetAddress.getByName(own.host()).isAnyLocalAddress()) {
+            own = new HostPort(InetAddress.getLoopbackAddress().getHostAddress(), own.port());
+        }
+        return new KafkaPort.Site(
+                config.nodeId(),
+                own,
+                wanted.listen(),
+                wanted.advertised(),
+                wanted.createsTopics(),
+                security.filter(secured -> !secured.config().acceptsPlaintext())
+                        .map(secured -> secured::shown),
+                config.limits().memory().kafkaBytes(),
+                registry);
+    }
+
+    private boolean othersServeKafka() {
+        return image().brokers().stream()
+                .anyMatch(
+                        other ->
+                                other.brokerId() != config.nodeId()
+                                        && other.kafkaAddress().isPresent());
+    }
+
     /** Returns the address on which the API listens. */
     public HostPort apiAddress() {
         return api.address();
@@ -373,6 +417,15 @@ public final class Node implements AutoCloseable {
      * another node does not answer.
      */
     public void stop() {
+        // First, because this node may be the only one that can store groups and records.
+        kafka.ifPresent(
+                port -> {
+                    if (othersServeKafka()) {
+                        port.handOverGroups();
+                    } else {
+                        port.close();
+                    }
+                });
         boolean newController = controller.map(each -> each.handOver().join()).orElse(false);
         broker.ifPresent(
                 each -> {
@@ -380,7 +433,10 @@ public final class Node implements AutoCloseable {
                     if (newController) {
                         each.reachController().join(); // before writes pause for its decision
                     }
-                    each.handOver().join();
+                    each.moveLeaderships().join();
+                    kafka.ifPresent(KafkaPort::awaitSilentProducers);
+                    kafka.ifPresent(KafkaPort::close);
+                    each.handedOver();
                     api.close();
                     each.closeLogs().join();
                     each.endSession().join();

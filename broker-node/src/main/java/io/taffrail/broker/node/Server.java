@@ -48,9 +48,10 @@ public final class Server {
             Optional<Path> configFile,
             List<String> sets,
             Map<String, String> environment,
+            KafkaPort.Starter kafka,
             CompletableFuture<Integer> ending) {
         return load(configFile, sets, environment)
-                .map(config -> run(config, ending, node -> {}))
+                .map(config -> run(config, kafka, ending, node -> {}))
                 .orElse(EXIT_USAGE);
     }
 
@@ -60,10 +61,13 @@ public final class Server {
      * @param started called on this thread when the node listens, which is before it is ready
      */
     public static int runQuietly(
-            List<String> sets, CompletableFuture<Integer> ending, Consumer<Node> started) {
+            List<String> sets,
+            KafkaPort.Starter kafka,
+            CompletableFuture<Integer> ending,
+            Consumer<Node> started) {
         Optional<NodeConfig> config = load(Optional.empty(), sets, Map.of());
         Logging.hideBelowWarnings();
-        return config.map(valid -> run(valid, ending, started)).orElse(EXIT_USAGE);
+        return config.map(valid -> run(valid, kafka, ending, started)).orElse(EXIT_USAGE);
     }
 
     /** Prepares the process for a configuration. Prints the errors of an invalid one. */
@@ -82,7 +86,10 @@ public final class Server {
     }
 
     private static int run(
-            NodeConfig config, CompletableFuture<Integer> ending, Consumer<Node> started) {
+            NodeConfig config,
+            KafkaPort.Starter kafka,
+            CompletableFuture<Integer> ending,
+            Consumer<Node> started) {
         StopSignals.listen(count -> onSignal(count, ending));
         AtomicReference<String> deathCause = new AtomicReference<>();
         // A task that may fail without harm catches its own exceptions. An exception or error that
@@ -97,6 +104,7 @@ public final class Server {
                 });
         try (Node node =
                 Node.start(config, NodeEnvironment.LOCAL, why -> die(why, deathCause, ending))) {
+            node.serveKafka(kafka);
             LOG.info(
                     "node {} serves its API on {}, metrics and health on {}",
                     config.nodeId(),

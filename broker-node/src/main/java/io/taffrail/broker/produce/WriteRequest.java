@@ -186,7 +186,8 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
         List<ProducedBatch> batches = new ArrayList<>(message.getBatchesCount());
         for (RecordBatch batch : message.getBatchesList()) {
             try {
-                batches.add(RecordBatchTranslator.toModel(batch));
+                ProducedBatch sent = RecordBatchTranslator.toModel(batch);
+                batches.add(message.getAnyFirstSequence() ? sent.withAnyFirstSequence() : sent);
             } catch (RefusedException e) {
                 throw new RefusedException(locate(e.failure(), batches.size()));
             }

@@ -35,6 +35,11 @@ final class LogSettings {
         List<String> policies = List.of(text(own, TopicSetting.CLEANUP_POLICY).split(",", -1));
         long retentionMs = number(own, TopicSetting.RETENTION_MS);
         long retentionBytes = number(own, TopicSetting.RETENTION_BYTES);
+        // Every closed segment is compacted, so only the active one could exceed this lag.
+        long maxLagMs =
+                policies.contains("compact")
+                        ? number(own, TopicSetting.MAX_COMPACTION_LAG_MS)
+                        : Long.MAX_VALUE;
         return new LogConfig(
                 text(own, TopicSetting.FLUSH).equals("os") ? FlushPolicy.OS : FlushPolicy.COMMIT,
                 text(own, TopicSetting.TIMESTAMP).equals("append")
@@ -43,12 +48,14 @@ final class LogSettings {
                 policies.contains("compact"),
                 policies.contains("delete"),
                 (int) number(own, TopicSetting.SEGMENT_BYTES),
-                Duration.ofMillis(number(own, TopicSetting.SEGMENT_MS)),
+                Duration.ofMillis(Math.min(maxLagMs, number(own, TopicSetting.SEGMENT_MS))),
                 retentionMs < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(retentionMs)),
                 retentionBytes < 0 ? OptionalLong.empty() : OptionalLong.of(retentionBytes),
                 Duration.ofMillis(number(own, TopicSetting.DELETE_RETENTION_MS)),
                 (int) number(own, TopicSetting.MAX_MESSAGE_BYTES),
-                LogConfig.DEFAULT.indexIntervalBytes());
+                LogConfig.DEFAULT.indexIntervalBytes(),
+                Duration.ofMillis(number(own, TopicSetting.MIN_COMPACTION_LAG_MS)),
+                Duration.ofMillis(number(own, TopicSetting.TIMESTAMP_AFTER_MAX_MS)));
     }
 
     private String text(Map<String, String> own, TopicSetting setting) {

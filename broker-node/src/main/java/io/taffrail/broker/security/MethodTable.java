@@ -122,12 +122,21 @@ final class MethodTable {
                 GroupServiceGrpc.getResetGroupOffsetsMethod(),
                 q -> both(group(ALTER, q.getGroupId()), topic(DESCRIBE, q.getTopic())));
         change(GroupServiceGrpc.getDeleteGroupMethod(), q -> group(DELETE, q.getGroupId()));
+        change(
+                GroupServiceGrpc.getDeleteGroupOffsetsMethod(),
+                q ->
+                        both(
+                                group(DELETE, q.getGroupId()),
+                                each(
+                                        READ,
+                                        q.getPartitionsList().stream()
+                                                .map(GroupPosition::getTopic))));
     }
 
     /** Returns a request that takes or returns a lease, without its members. */
     private static Optional<Message> unlessRenewal(LeaseGroupRequest request) {
         return request.getLease() == 0 || request.getRelease()
-                ? Optional.of(request.toBuilder().clearMembers().build())
+                ? Optional.of(request.toBuilder().clearMembers().clearHandover().build())
                 : Optional.empty();
     }
 

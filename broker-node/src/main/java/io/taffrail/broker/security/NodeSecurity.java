@@ -8,6 +8,7 @@ import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.CurrentSslContext;
 import io.taffrail.api.transport.Reloading;
+import io.taffrail.api.transport.TlsIdentity;
 import io.taffrail.broker.http.HttpSecurity;
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.server.ApiSecurity;
@@ -142,6 +143,11 @@ public final class NodeSecurity implements AutoCloseable {
 
     public SecurityConfig config() {
         return config;
+    }
+
+    /** Returns the certificate that clients see at present. */
+    public TlsIdentity shown() {
+        return tls.get().shown();
     }
 
     public ApiSecurity api() {

@@ -53,6 +53,9 @@ final class NodeConfigTest {
                     "log.format=json",
                     "traces.endpoint=https://otel:4318",
                     "traces.ratio=0.25",
+                    "kafka.listen=0.0.0.0:5",
+                    "kafka.advertised=kafka.example.com:6",
+                    "kafka.auto.create.topics=true",
                     "api.max.address.connections=5",
                     "tls.certificate=c",
                     "tls.key=k",
@@ -153,7 +156,8 @@ final class NodeConfigTest {
                                         HostPort.parse("127.0.0.1:9650"),
                                         Optional.empty(),
                                         HostPort.parse("127.0.0.1:9651"),
-                                        HostPort.parse("127.0.0.1:9652")),
+                                        HostPort.parse("127.0.0.1:9652"),
+                                        Optional.empty()),
                                 List.of(new ControllerAddress(0, "127.0.0.1", 9651, 9650)),
                                 Duration.ofMillis(400),
                                 Duration.ofSeconds(3),
@@ -205,7 +209,12 @@ final class NodeConfigTest {
                                         new HostPort("0.0.0.0", 1),
                                         Optional.of(new HostPort("n3.example.com", 2)),
                                         new HostPort("::1", 3),
-                                        new HostPort("localhost", 4)),
+                                        new HostPort("localhost", 4),
+                                        Optional.of(
+                                                new KafkaConfig(
+                                                        new HostPort("0.0.0.0", 5),
+                                                        new HostPort("kafka.example.com", 6),
+                                                        true))),
                                 List.of(
                                         new ControllerAddress(1, "a", 11, 12),
                                         new ControllerAddress(2, "fd00::2", 21, 22)),
@@ -737,5 +746,22 @@ final class NodeConfigTest {
             assertThatThrownBy(() -> sets("security.nodes=" + tooWide))
                     .hasMessageContaining("allowed is");
         }
+    }
+
+    @Test
+    void checksTheAddressForKafkasClients() throws ConfigException {
+        assertThat(problems("kafka.listen=0.0.0.0:9092").toString())
+                .contains("set kafka.advertised", "insecure.listen=true");
+        assertThat(problems("kafka.listen=127.0.0.1:0").toString()).contains("not port 0");
+        assertThat(problems("kafka.advertised=a:1").toString()).contains("needs kafka.listen");
+        assertThat(
+                        sets(
+                                        "kafka.listen=0.0.0.0:9092",
+                                        "api.advertised=a:1",
+                                        "insecure.listen=true")
+                                .listen()
+                                .kafka()
+                                .map(KafkaConfig::advertised))
+                .contains(new HostPort("a", 9092));
     }
 }

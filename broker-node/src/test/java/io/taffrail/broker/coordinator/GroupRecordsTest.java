@@ -45,6 +45,7 @@ class GroupRecordsTest {
                                 start,
                                 "data",
                                 OptionalLong.of(9),
+                                Optional.empty(),
                                 UnknownFields.NONE)));
     }
 

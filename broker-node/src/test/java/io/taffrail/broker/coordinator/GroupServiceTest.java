@@ -198,6 +198,7 @@ class GroupServiceTest {
                         Optional.empty(),
                         "data",
                         OptionalLong.of(COMMIT_TIME_MS),
+                        Optional.empty(),
                         UnknownFields.NONE);
         GroupEntry entry =
                 new GroupEntry(

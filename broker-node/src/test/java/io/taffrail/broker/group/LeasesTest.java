@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.group.GroupDriver.Connection;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -241,5 +242,56 @@ class LeasesTest {
     void aLeaseCreatesNoGroupWithControlCharactersInItsId() {
         assertThat(error(group.ask(new Event.Lease("a\nb", "a", 0, false, REPORT))))
                 .isEqualTo(LogError.INVALID_ARGUMENT);
+    }
+
+    private long handOver(Handover state) {
+        long lease = take("a");
+        assertThat(group.ask(new Event.Lease(GROUP, "a", lease, true, REPORT, Optional.of(state))))
+                .isEqualTo(Reply.Leased.NONE);
+        return lease;
+    }
+
+    @Test
+    void aHandoverProtectsTheGroupAndReachesOneNextHolder() {
+        group.featureLevel(FeatureLevel.KAFKA_GROUPS);
+        Handover state = new Handover("members", 45_000);
+        long former = handOver(state);
+        group.failOver();
+        group.pass(state.waitMs() - 1);
+
+        assertThat(release("a", former)).isEqualTo(Reply.Leased.NONE);
+        assertThat(commit(former, 1)).contains(LogError.GRANT_LOST);
+        assertThat(commit(0, 1)).contains(LogError.GROUP_NOT_EMPTY);
+        assertThat(((Reply.Leased) ask("b", 0)).handover()).contains(state);
+        assertThat(error(ask("a", 0))).isEqualTo(LogError.MEMBER_EXISTS);
+        assertThat(((Reply.Leased) ask("b", 0)).handover()).isEmpty();
+    }
+
+    @Test
+    void aHandoverEndsWithItsTime() {
+        group.featureLevel(FeatureLevel.KAFKA_GROUPS);
+        handOver(new Handover("members", 45_000));
+        group.pass(45_000);
+        assertThat(commit(0, 1)).isEmpty();
+    }
+
+    @Test
+    void aHandoverNeedsItsFeatureLevel() {
+        group.featureLevel(FeatureLevel.KAFKA_GROUPS - 1);
+        handOver(new Handover("members", 45_000));
+        assertThat(((Reply.Leased) ask("b", 0)).handover()).isEmpty();
+    }
+
+    @Test
+    void onlyTheHolderDeletesPositions() {
+        long lease = take("a");
+        assertThat(commit(lease, 5)).isEmpty();
+        Map<String, List<Integer>> named = Map.of("orders", List.of(0, 9), "missing", List.of(0));
+
+        assertThat(error(group.ask(new Event.DeletePositions(GROUP, named, 0))))
+                .isEqualTo(LogError.GROUP_NOT_EMPTY);
+        assertThat(group.ask(new Event.DeletePositions(GROUP, named, lease)))
+                .isEqualTo(new Reply.Done());
+        assertThat(group.state.table().claims(GROUP)).isEmpty();
     }
 }

@@ -97,7 +97,11 @@ record MemoryPage(MemoryPlan plan) {
         """
                 + allParts().stream()
                         .map(part -> row(part.name, part.rule, size(part.bytes), part.atLimit))
-                        .collect(Collectors.joining());
+                        .collect(Collectors.joining())
+                + limit(
+                        "with `kafka.listen`: Kafka's clients",
+                        plan.kafkaBytes(),
+                        "as in a [gateway](limits.md#kafka-gateway) with this heap");
     }
 
     private String connections() {
@@ -169,6 +173,9 @@ record MemoryPage(MemoryPlan plan) {
         """
                 + total("heap, without security and connections", sum(brokerParts()))
                 + total("heap, with security", sum(allParts()))
+                + total(
+                        "heap, with security and `kafka.listen`",
+                        sum(allParts()) + plan.kafkaBytes())
                 + total(
                         "heap, with security, if connections use only heap",
                         sum(allParts()) + plan.connectionBytes())

@@ -10,6 +10,7 @@ import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.PatternChecks;
 import io.taffrail.model.access.Quota;
 import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.config.InertSettings;
 import io.taffrail.model.config.Quantity;
 import io.taffrail.model.config.TopicSetting;
 import java.io.IOException;
@@ -72,6 +73,9 @@ final class WantedFile {
     }
 
     private static At<String> setting(String key, Element value) throws Mistake {
+        if (InertSettings.isInert(key)) {
+            return new At<>(value.line(), value.text());
+        }
         Optional<TopicSetting> setting = TopicSetting.named(key);
         if (setting.isEmpty()) {
             throw value.mistake(

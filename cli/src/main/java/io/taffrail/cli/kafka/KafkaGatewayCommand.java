@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.kafka;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.broker.node.MetricsPort;
 import io.taffrail.cli.AddressOption;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
@@ -14,6 +16,7 @@ import io.taffrail.kafka.GatewaySettings.PemFiles;
 import io.taffrail.kafka.KafkaGateway;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
+import java.net.BindException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -88,6 +91,12 @@ public final class KafkaGatewayCommand implements Callable<Integer> {
             description = "Create a topic with the cluster's defaults when a client asks for it.")
     private boolean createsTopics;
 
+    @Option(
+            names = "--metrics",
+            paramLabel = "HOST:PORT",
+            description = "Serve /metrics on this address, without TLS. Default: none.")
+    private String metricsAddress;
+
     public KafkaGatewayCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -95,7 +104,29 @@ public final class KafkaGatewayCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        KafkaGateway gateway = start();
+        try (MetricsPort metrics = new MetricsPort()) {
+            if (metricsAddress != null) {
+                serve(metrics);
+            }
+            return run(start(metrics.registry()));
+        }
+    }
+
+    private void serve(MetricsPort metrics) throws IOException {
+        try {
+            metrics.listen(HostPort.parseListener(metricsAddress));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "--metrics: " + e.getMessage());
+        } catch (IOException e) {
+            throw new CommandFailedException(
+                    "cannot serve metrics on "
+                            + metricsAddress
+                            + ". Choose a free address of this machine with --metrics",
+                    e);
+        }
+    }
+
+    private int run(KafkaGateway gateway) throws InterruptedException {
         AtExit stop = AtExit.run(gateway::close);
         try {
             streams.err()
@@ -107,7 +138,7 @@ public final class KafkaGatewayCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private KafkaGateway start() throws IOException {
+    private KafkaGateway start(MeterRegistry registry) throws IOException {
         if ((certificate == null) != (key == null)) {
             throw new ParameterException(
                     spec.commandLine(),
@@ -124,17 +155,24 @@ public final class KafkaGatewayCommand implements Callable<Integer> {
                             gateways,
                             Optional.ofNullable(certificate).map(file -> new PemFiles(file, key)),
                             insecure,
-                            createsTopics));
+                            createsTopics),
+                    registry);
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage());
         }
     }
 
-    private static KafkaGateway start(GatewaySettings settings) throws IOException {
+    private static KafkaGateway start(GatewaySettings settings, MeterRegistry registry)
+            throws IOException {
         try {
-            return KafkaGateway.start(settings);
+            return KafkaGateway.start(settings, registry);
         } catch (IOException e) {
-            throw new CommandFailedException(e.getMessage(), e);
+            throw new CommandFailedException(
+                    e.getMessage()
+                            + (e instanceof BindException
+                                    ? ". Choose another address with --listen"
+                                    : ""),
+                    e);
         }
     }
 
@@ -145,9 +183,10 @@ public final class KafkaGatewayCommand implements Callable<Integer> {
             throws IOException {
         List<HostPort> brokers = Connection.settings(bootstrap).bootstrap();
         try {
-            return start(GatewaySettings.onLoopback(brokers, filesOf(credentials), port));
+            return KafkaGateway.start(
+                    GatewaySettings.onLoopback(brokers, filesOf(credentials), port));
         } catch (IOException e) {
-            return start(GatewaySettings.onLoopback(brokers, filesOf(credentials), 0));
+            return KafkaGateway.start(GatewaySettings.onLoopback(brokers, filesOf(credentials), 0));
         }
     }
 

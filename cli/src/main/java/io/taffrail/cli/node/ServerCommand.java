@@ -3,6 +3,7 @@ package io.taffrail.cli.node;
 
 import io.taffrail.broker.node.Server;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.kafka.GatewayInNode;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
@@ -55,7 +56,8 @@ public final class ServerCommand implements Callable<Integer> {
         if (stopWithStdin) {
             endWithStdin(streams, ending);
         }
-        return Server.run(Optional.ofNullable(config), sets, System.getenv(), ending);
+        return Server.run(
+                Optional.ofNullable(config), sets, System.getenv(), GatewayInNode::start, ending);
     }
 
     /** Starts a thread that stops the node cleanly at the end of stdin. */

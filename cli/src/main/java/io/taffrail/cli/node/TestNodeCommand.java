@@ -5,6 +5,7 @@ import io.taffrail.broker.node.Node;
 import io.taffrail.broker.node.Server;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.kafka.GatewayInNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +50,8 @@ public final class TestNodeCommand implements Callable<Integer> {
         ServerCommand.endWithStdin(streams, ending);
         Path folder = Files.createTempDirectory("taffrail-test-node-");
         try {
-            return Server.runQuietly(settings(folder), ending, this::announce);
+            return Server.runQuietly(
+                    settings(folder), GatewayInNode::start, ending, this::announce);
         } finally {
             delete(folder);
         }

@@ -89,7 +89,7 @@ public final class Brokers implements AutoCloseable {
             HostPort address, Optional<SslContext> tls, int maxMessageBytes) {
         return SocketOptions.channel(address, tls)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
-                .disableRetry() // only Kafka's client can decide whether a write may be repeated
+                .disableRetry() // AppendLane decides which writes to repeat
                 .userAgent("taffrail-kafka-gateway")
                 .flowControlWindow(WINDOW_BYTES)
                 .maxInboundMessageSize(maxMessageBytes)

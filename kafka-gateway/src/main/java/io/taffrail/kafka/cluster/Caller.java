@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.cluster;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.taffrail.api.Parts;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DescribeCallerRequest;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -24,6 +30,9 @@ public final class Caller {
 
     /** Below the 30 s after which Kafka's clients give up on a request. */
     private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    private static final int RETRY_MS = 200;
+    private static final Duration RETRIES = Duration.ofSeconds(8);
 
     private final Brokers brokers;
     private final Supplier<Optional<String>> authorization;
@@ -71,14 +80,60 @@ public final class Caller {
     }
 
     /**
+     * Makes a call that may be repeated, and repeats it while leaders move. Several clients lose
+     * their state if they see such a failure.
+     */
+    public <Q, R> CompletableFuture<R> callPatiently(MethodDescriptor<Q, R> method, Q request) {
+        return callUntil(System.nanoTime() + RETRIES.toNanos(), method, request);
+    }
+
+    private <Q, R> CompletableFuture<R> callUntil(
+            long endNanos, MethodDescriptor<Q, R> method, Q request) {
+        return call(method, request)
+                .exceptionallyCompose(
+                        thrown -> {
+                            if (!Failures.isOfRoute(Failures.of(thrown))
+                                    || System.nanoTime() - endNanos > 0) {
+                                return failedFuture(thrown);
+                            }
+                            return completedFuture(request)
+                                    .thenComposeAsync(
+                                            same -> callUntil(endNanos, method, same),
+                                            after(RETRY_MS));
+                        });
+    }
+
+    Executor thread() {
+        return thread;
+    }
+
+    Executor after(long delayMs) {
+        return CompletableFuture.delayedExecutor(delayMs, TimeUnit.MILLISECONDS, thread);
+    }
+
+    /**
      * Sends one request, and completes with the first response. Ends a stream of responses after
      * that.
      */
     public <Q, R> CompletableFuture<R> call(
             MethodDescriptor<Q, R> method, Q request, Duration timeout) {
         Brokers.Broker broker = brokers.current();
-        ClientCall<Q, R> call =
-                broker.calls().newCall(method, options().withDeadlineAfter(timeout));
+        return call(broker.calls(), method, request, timeout, () -> brokers.avoid(broker));
+    }
+
+    /** Makes a frequent call on the connection of the records, which saves a change of thread. */
+    <Q, R> CompletableFuture<R> callBesideRecords(
+            MethodDescriptor<Q, R> method, Q request, Duration timeout) {
+        return call(brokers.current().records().get(thread), method, request, timeout, () -> {});
+    }
+
+    private <Q, R> CompletableFuture<R> call(
+            ManagedChannel channel,
+            MethodDescriptor<Q, R> method,
+            Q request,
+            Duration timeout,
+            Runnable onSilence) {
+        ClientCall<Q, R> call = channel.newCall(method, options().withDeadlineAfter(timeout));
         CompletableFuture<R> result = new CompletableFuture<>();
         call.start(
                 new ClientCall.Listener<>() {
@@ -93,7 +148,7 @@ public final class Caller {
                     @Override
                     public void onClose(Status status, Metadata trailers) {
                         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-                            brokers.avoid(broker);
+                            onSilence.run();
                         }
                         result.completeExceptionally(status.asRuntimeException(trailers));
                     }
@@ -105,13 +160,12 @@ public final class Caller {
         return result;
     }
 
-    /**
-     * Opens a stream of records, on the thread of a client's connection. The caller requests its
-     * responses.
-     */
+    /** Opens a stream of records, on the thread of a client's connection. */
     <Q, R> ClientCall<Q, R> stream(MethodDescriptor<Q, R> method, ClientCall.Listener<R> listener) {
         ClientCall<Q, R> call = brokers.current().records().get(thread).newCall(method, options());
-        call.start(listener, headers());
+        Metadata headers = headers();
+        Parts.allow(headers, Parts.MAX_BYTES);
+        call.start(listener, headers);
         return call;
     }
 

@@ -25,14 +25,8 @@ public record ConvertedBatch(ProducedBatch batch, int sentBytes) {
                 || batch.compressionId() != Compression.NONE.id()) {
             return batch;
         }
-        return ProducedBatch.builder()
+        return batch.toBuilder()
                 .compression(Compression.GZIP)
-                .flags(batch.flags())
-                .lastOffsetDelta(batch.lastOffsetDelta())
-                .recordCount(batch.recordCount())
-                .baseTimestampMs(batch.baseTimestampMs())
-                .maxTimestampMs(batch.maxTimestampMs())
-                .producer(batch.producerId(), batch.producerEpoch(), batch.baseSequence())
                 .records(Compression.GZIP.compress(batch.records()))
                 .build();
     }

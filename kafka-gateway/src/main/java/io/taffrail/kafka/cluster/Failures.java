@@ -53,4 +53,36 @@ public final class Failures {
             default -> LogError.LEADER_UNKNOWN;
         };
     }
+
+    /** Returns whether the same request may succeed later. */
+    public static boolean passes(LogFailure failure) {
+        return switch (failure.error()) {
+            case NOT_LEADER,
+                    LEADER_UNKNOWN,
+                    SHUTTING_DOWN,
+                    RECONNECT,
+                    NOT_CONTROLLER,
+                    NOT_ENOUGH_REPLICAS,
+                    NOT_COMMITTED_IN_TIME,
+                    STALE_EPOCH,
+                    DISK_FULL,
+                    QUOTA_EXCEEDED,
+                    OVERLOADED,
+                    CORRUPT_LOG,
+                    READ_FAILED ->
+                    true;
+            default -> false;
+        };
+    }
+
+    /**
+     * Returns whether only the way to the leader has failed, so that another attempt is likely to
+     * succeed soon.
+     */
+    static boolean isOfRoute(LogFailure failure) {
+        return switch (failure.error()) {
+            case NOT_LEADER, LEADER_UNKNOWN, SHUTTING_DOWN, RECONNECT -> true;
+            default -> false;
+        };
+    }
 }

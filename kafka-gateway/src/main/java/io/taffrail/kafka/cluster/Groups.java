@@ -8,8 +8,9 @@ import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.ListGroupsRequest;
+import io.taffrail.api.v1.ListGroupsResponse;
+import io.taffrail.api.v1.Position;
 import io.taffrail.model.LogError;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -22,24 +23,14 @@ public final class Groups {
 
     /** Returns all groups that the caller may describe. */
     public static CompletableFuture<List<GroupSummary>> list(Caller caller) {
-        return listFrom(caller, "", new ArrayList<>());
-    }
-
-    private static CompletableFuture<List<GroupSummary>> listFrom(
-            Caller caller, String token, List<GroupSummary> groups) {
-        return caller.call(
-                        GroupServiceGrpc.getListGroupsMethod(),
-                        ListGroupsRequest.newBuilder()
-                                .setPageSize(PAGE_SIZE)
-                                .setPageToken(token)
-                                .build())
-                .thenCompose(
-                        page -> {
-                            groups.addAll(page.getGroupsList());
-                            return page.getNextPageToken().isEmpty()
-                                    ? CompletableFuture.completedFuture(groups)
-                                    : listFrom(caller, page.getNextPageToken(), groups);
-                        });
+        ListGroupsRequest.Builder request = ListGroupsRequest.newBuilder().setPageSize(PAGE_SIZE);
+        return Pages.all(
+                token ->
+                        caller.callPatiently(
+                                GroupServiceGrpc.getListGroupsMethod(),
+                                request.setPageToken(token).build()),
+                ListGroupsResponse::getGroupsList,
+                ListGroupsResponse::getNextPageToken);
     }
 
     /**
@@ -53,42 +44,54 @@ public final class Groups {
 
     /** Returns all committed positions of a group, which need not exist. */
     public static CompletableFuture<List<GroupPosition>> positions(Caller caller, String groupId) {
-        return positionsFrom(caller, groupId, "", new ArrayList<>());
-    }
-
-    private static CompletableFuture<List<GroupPosition>> positionsFrom(
-            Caller caller, String groupId, String token, List<GroupPosition> positions) {
-        return page(caller, groupId, PAGE_SIZE, token)
-                .thenCompose(
-                        found -> {
-                            DescribeGroupResponse page =
-                                    found.orElse(DescribeGroupResponse.getDefaultInstance());
-                            page.getPartitionsList().stream()
-                                    .map(Groups::toReadFrom)
-                                    .filter(GroupPosition::hasPosition)
-                                    .forEach(positions::add);
-                            return page.getNextPageToken().isEmpty()
-                                    ? CompletableFuture.completedFuture(positions)
-                                    : positionsFrom(
-                                            caller, groupId, page.getNextPageToken(), positions);
-                        });
+        return Pages.all(
+                token ->
+                        page(caller, groupId, PAGE_SIZE, token)
+                                .thenApply(
+                                        found ->
+                                                found.orElse(
+                                                        DescribeGroupResponse
+                                                                .getDefaultInstance())),
+                page ->
+                        page.getPartitionsList().stream()
+                                .filter(each -> each.getPosition().hasPosition())
+                                .map(
+                                        each ->
+                                                each.getPosition().toBuilder()
+                                                        .setPosition(toReadFrom(each))
+                                                        .build())
+                                .toList(),
+                DescribeGroupResponse::getNextPageToken);
     }
 
     /**
      * Lowers a position whose records were lost. librdkafka does not compare a committed position
      * with the log, so it would skip the records that have those offsets now.
      */
-    private static GroupPosition toReadFrom(GroupPartition partition) {
-        return partition.hasResumePosition()
-                ? partition.getPosition().toBuilder()
-                        .setPosition(partition.getResumePosition())
-                        .build()
-                : partition.getPosition();
+    private static Position toReadFrom(GroupPartition partition) {
+        Position checked = partition.getPosition().getPosition();
+        Position sent =
+                partition.hasVerbatimPosition()
+                        ? partition.getVerbatimPosition()
+                        : withoutEpoch(checked);
+        if (sent.getOffset() != checked.getOffset()) {
+            return sent; // outside of the log
+        }
+        if (partition.hasResumePosition()) {
+            return withoutEpoch(partition.getResumePosition());
+        }
+        // Sarama repeats the epoch that it gets here with all later offsets, which then look
+        // truncated.
+        return sent.equals(checked) ? sent : withoutEpoch(sent);
+    }
+
+    private static Position withoutEpoch(Position position) {
+        return position.toBuilder().clearLeaderEpoch().build();
     }
 
     private static CompletableFuture<Optional<DescribeGroupResponse>> page(
             Caller caller, String groupId, int size, String token) {
-        return caller.call(
+        return caller.callPatiently(
                         GroupServiceGrpc.getDescribeGroupMethod(),
                         DescribeGroupRequest.newBuilder()
                                 .setGroupId(groupId)

@@ -4,6 +4,7 @@ package io.taffrail.kafka.cluster;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.Opened;
+import io.taffrail.api.v1.Position;
 import io.taffrail.model.LogFailure;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -16,40 +17,79 @@ import java.util.OptionalInt;
  * connection's thread.
  */
 public final class ReadSlot {
-    /** Converted records of one response, and the offset after them. */
-    record Chunk(ByteBuffer bytes, long nextOffset, long costBytes) {}
+    /** Converted records of one response, with the offsets of the first and the last one. */
+    public record Chunk(ByteBuffer bytes, long firstOffset, long lastOffset) {}
 
-    final Partition partition;
-    final int number;
-    final Isolation isolation;
+    /**
+     * Offsets without records between the client's position and the end of the log.
+     *
+     * @param isNew false if the client has got it before, and has not moved
+     */
+    public record Gap(Position end, boolean endsWithMarker, boolean isNew) {}
+
     final Deque<Chunk> chunks = new ArrayDeque<>(2);
+    Reads.Wish wish;
+    int number; // at the broker
 
-    /** Offset that the client is expected to ask for next. */
+    /** Offset after the last record that the client has taken. */
     long offset;
 
-    /** Offset after the last chunk. */
-    long receivedOffset;
+    /** Position after the last response. */
+    Position received;
 
-    /** Credit that was granted, and whose records the client has not taken. */
-    long grantedBytes;
+    boolean endsWithMarker;
+    private long sentGapEnd = -1;
 
+    /** Credit that the broker has not used. A batch can make it negative. */
+    long creditBytes;
+
+    /** Memory that is taken for the records of that credit. */
+    long reservedBytes;
+
+    /** Size of the last response, if there was no memory for it. */
+    long refusedBytes;
+
+    long lastTurnNanos = System.nanoTime();
     long bufferedBytes;
-    long bufferedCostBytes;
     private long visibleEnd = -1;
     private long stableOffset = -1;
     private long highWatermark = -1;
     long logStartOffset = -1;
     boolean wanted;
     boolean recentlyWanted;
+    boolean isOpen; // the broker has answered under this number
     Opened opened; // null until the broker has answered
-    LogFailure failure; // null while the slot is open
+    LogFailure failure; // null unless it has ended
 
-    ReadSlot(Partition partition, int number, long offset, Isolation isolation) {
-        this.isolation = isolation;
-        this.partition = partition;
-        this.number = number;
-        this.offset = offset;
-        this.receivedOffset = offset;
+    ReadSlot(Reads.Wish wish) {
+        this.wish = wish;
+        forgetLog();
+    }
+
+    /** Returns to the client's position, as a new slot. It must have no chunks. */
+    void forgetLog() {
+        offset = wish.offset();
+        received = Position.newBuilder().setOffset(offset).build();
+        opened = null;
+        failure = null;
+        visibleEnd = -1;
+        stableOffset = -1;
+        highWatermark = -1;
+        logStartOffset = -1;
+    }
+
+    /**
+     * Returns whether the next record here is the one that the client wants. Clients differ in how
+     * much of a gap they skip.
+     */
+    boolean serves(Reads.Wish next) {
+        return failure == null
+                && next.offset() >= offset
+                && next.offset()
+                        <= (chunks.isEmpty() ? received.getOffset() : chunks.element().firstOffset)
+                && next.isolation() == wish.isolation()
+                && next.acceptsZstd() == wish.acceptsZstd()
+                && next.leaderEpoch() <= leaderEpoch().orElse(next.leaderEpoch());
     }
 
     public long bufferedBytes() {
@@ -58,7 +98,11 @@ public final class ReadSlot {
 
     /** Returns whether no more records arrive until the client takes some. */
     public boolean isFull() {
-        return !chunks.isEmpty() && (failure != null || bufferedCostBytes >= grantedBytes);
+        return failure != null || (isBehind() && creditBytes <= 0);
+    }
+
+    boolean isBehind() {
+        return received.getOffset() < visibleEnd;
     }
 
     /** Returns why the slot has ended, once the client has taken all records before that. */
@@ -66,12 +110,19 @@ public final class ReadSlot {
         return chunks.isEmpty() ? Optional.ofNullable(failure) : Optional.empty();
     }
 
-    /**
-     * Returns whether an answer for this partition would be current: it has records, has failed, or
-     * is at the end of the log.
-     */
+    /** Returns whether it has records, has failed, or is at the end of the log. */
     public boolean isSettled() {
-        return !chunks.isEmpty() || failure != null || (opened != null && offset >= visibleEnd);
+        return !chunks.isEmpty() || failure != null || (opened != null && !isBehind());
+    }
+
+    public Optional<Gap> gap() {
+        return chunks.isEmpty() && !isBehind() && wish.offset() < received.getOffset()
+                ? Optional.of(new Gap(received, endsWithMarker, sentGapEnd != received.getOffset()))
+                : Optional.empty();
+    }
+
+    public void onGapSent() {
+        sentGapEnd = received.getOffset();
     }
 
     public OptionalInt leaderEpoch() {
@@ -82,9 +133,22 @@ public final class ReadSlot {
      * Takes the ends from a response. A leader of an earlier version names only the visible one.
      */
     void noteEnds(FetchResponse response) {
-        visibleEnd = response.getHighWatermark();
-        stableOffset = response.hasEnds() ? response.getEnds().getStableOffset() : visibleEnd;
-        highWatermark = response.hasEnds() ? response.getEnds().getHighWatermark() : visibleEnd;
+        noteEnds(response.getLogStartOffset(), response.getHighWatermark());
+        stableOffset =
+                Math.max(
+                        stableOffset,
+                        response.hasEnds() ? response.getEnds().getStableOffset() : visibleEnd);
+        highWatermark = Math.max(highWatermark, response.getEnds().getHighWatermark());
+    }
+
+    /** Raises the ends, which never fall in one leader epoch. */
+    void noteEnds(long start, long end) {
+        logStartOffset = Math.max(logStartOffset, start);
+        visibleEnd = Math.max(visibleEnd, end);
+        highWatermark = Math.max(highWatermark, end);
+        if (wish.isolation() == Isolation.ISOLATION_READ_COMMITTED) {
+            stableOffset = visibleEnd;
+        }
     }
 
     /** Returns the end for {@code read_committed}, or -1 if that is not known yet. */

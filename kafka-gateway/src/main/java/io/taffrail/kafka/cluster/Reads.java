@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.cluster;
 
-import io.grpc.ClientCall;
-import io.grpc.Metadata;
-import io.grpc.Status;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.taffrail.api.BatchChecksum;
 import io.taffrail.api.FetchMethod;
+import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.Compression;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchClose;
@@ -13,6 +13,10 @@ import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.Isolation;
+import io.taffrail.api.v1.ListOffsetsRequest;
+import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.OffsetQuery;
+import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.api.v1.StartPosition;
@@ -20,27 +24,23 @@ import io.taffrail.kafka.memory.Memory;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
  * Fetch stream of one connection, with a slot for each partition. It reads ahead of the client. Its
- * records are a cache: a slot is dropped when memory is short or the client asks for another
- * offset, and opened again on demand. For the caller's thread.
+ * records are a cache: they are dropped when memory is short or the client asks for another offset,
+ * and read again on demand. For the caller's thread.
  */
 public final class Reads implements AutoCloseable {
-    /**
-     * Size of the buffered records at which the stream is no longer read. Credit cannot limit it,
-     * because each slot may get one batch.
-     */
-    private static final int MAX_BUFFERED_BYTES = 4 << 20;
-
     /** Small enough that the next response is in flight while one is converted. */
     private static final int RESPONSE_BYTES = 512 << 10;
 
@@ -48,6 +48,9 @@ public final class Reads implements AutoCloseable {
 
     /** Estimated memory of a slot without records. */
     private static final int SLOT_BYTES = 512;
+
+    /** Time for which a leader that hangs delays the records of the others. */
+    private static final Duration CONFIRMATION = Duration.ofSeconds(2);
 
     private static final List<Compression> WITHOUT_ZSTD =
             List.of(
@@ -57,7 +60,8 @@ public final class Reads implements AutoCloseable {
 
     /** Function that turns the records of a response into the client's format. */
     public interface Converter {
-        ByteBuffer convert(FetchResponse response, long fromOffset, boolean usesAppendTime)
+        Optional<ReadSlot.Chunk> convert(
+                FetchResponse response, long fromOffset, boolean usesAppendTime)
                 throws RefusedException;
     }
 
@@ -67,25 +71,46 @@ public final class Reads implements AutoCloseable {
      * @param leaderEpoch newest epoch that the client knows, or a negative number
      */
     public record Wish(
-            Partition partition, long offset, int leaderEpoch, int maxBytes, Isolation isolation) {}
+            Partition partition,
+            long offset,
+            int leaderEpoch,
+            int maxBytes,
+            Isolation isolation,
+            boolean acceptsZstd) {}
 
     private final Caller caller;
     private final Memory memory;
     private final Converter converter;
+    private final ReadCredit credit;
+    private final Link<FetchRequest, FetchResponse> link;
     private final Map<Partition, ReadSlot> byPartition = new HashMap<>();
     private final Map<Integer, ReadSlot> byNumber = new HashMap<>();
     private List<ReadSlot> wanted = List.of();
     private Runnable onChange = () -> {};
-    private Link link; // null until it is needed
     private int lastNumber;
     private boolean
             metDamage; // from then on the broker verifies too, and so has the damage repaired
-    private long bufferedBytes;
 
     public Reads(Caller caller, Memory memory, Converter converter) {
         this.caller = caller;
         this.memory = memory;
         this.converter = converter;
+        this.credit =
+                new ReadCredit(
+                        memory.fetched(),
+                        caller.thread(),
+                        (slot, bytes) ->
+                                send(
+                                        slot,
+                                        FetchRequest.newBuilder()
+                                                .setDemand(Demand.newBuilder().setBytes(bytes))));
+        this.link =
+                new Link<>(
+                        caller,
+                        FetchMethod.METHOD,
+                        parts -> FetchRequest.newBuilder().addAllParts(parts).build(),
+                        this::onResponse,
+                        this::onEnd);
     }
 
     /**
@@ -93,97 +118,132 @@ public final class Reads implements AutoCloseable {
      *
      * @param onChange called when a slot may have changed, until {@link #finish}
      */
-    public List<ReadSlot> begin(List<Wish> wishes, boolean acceptsZstd, Runnable onChange) {
+    public List<ReadSlot> begin(List<Wish> wishes, Runnable onChange) {
         this.onChange = onChange;
-        // Less for each connection while memory is short, so that few slots must be dropped.
-        long free = memory.fetched().limitBytes() - memory.fetched().takenBytes();
-        long shareBytes = Math.min(MAX_BUFFERED_BYTES, free / 4) / Math.max(1, wishes.size());
-        wanted =
-                wishes.stream()
-                        .map(
-                                wish ->
-                                        serve(
-                                                wish,
-                                                Math.max(
-                                                        1,
-                                                        Math.min(shareBytes, 2L * wish.maxBytes)),
-                                                acceptsZstd))
-                        .toList();
-        readOn();
+        wanted = wishes.stream().map(this::serve).toList();
         return wanted;
     }
 
-    private ReadSlot serve(Wish wish, long creditBytes, boolean acceptsZstd) {
+    private ReadSlot serve(Wish wish) {
         ReadSlot slot = byPartition.get(wish.partition);
-        if (slot != null
-                && (slot.offset != wish.offset
-                        || slot.isolation != wish.isolation
-                        || slot.leaderEpoch().orElse(wish.leaderEpoch) < wish.leaderEpoch)) {
+        if (slot != null && !slot.serves(wish)) {
             drop(slot);
             slot = null;
         }
         if (slot == null) {
-            slot = open(wish, creditBytes, acceptsZstd);
-        } else if (slot.failure == null && slot.grantedBytes <= creditBytes / 2) {
-            send(
-                    FetchRequest.newBuilder()
-                            .setSlot(slot.number)
-                            .setDemand(
-                                    Demand.newBuilder().setBytes(creditBytes - slot.grantedBytes)));
-            slot.grantedBytes = creditBytes;
+            slot = create(wish);
         }
+        slot.wish = wish;
         slot.wanted = true;
         slot.recentlyWanted = true;
         return slot;
     }
 
-    private ReadSlot open(Wish wish, long creditBytes, boolean acceptsZstd) {
-        lastNumber = lastNumber % Integer.MAX_VALUE + 1;
-        ReadSlot slot = new ReadSlot(wish.partition, lastNumber, wish.offset, wish.isolation);
-        if (wish.offset < 0) {
-            slot.failure = LogFailure.of(LogError.OFFSET_OUT_OF_RANGE, "the offset is negative");
-        } else if (wish.partition.number() < 0) {
+    private ReadSlot create(Wish wish) {
+        ReadSlot slot = new ReadSlot(wish);
+        if (wish.partition.number() < 0) {
             slot.failure = LogFailure.of(LogError.UNKNOWN_TOPIC, "the partition is negative");
-        } else if (byPartition.size() >= MAX_SLOTS || !memory.fetched().tryTake(SLOT_BYTES)) {
-            slot.failure = noRoom();
+        } else if (wish.offset < 0) {
+            slot.failure = LogFailure.of(LogError.OFFSET_OUT_OF_RANGE, "the offset is negative");
+        } else if (byPartition.size() >= MAX_SLOTS || !memory.slots().tryTake(SLOT_BYTES)) {
+            slot.failure =
+                    LogFailure.of(
+                            LogError.OVERLOADED, "the gateway has no room for more partitions");
         } else {
-            byPartition.put(slot.partition, slot);
-            byNumber.put(slot.number, slot);
-            slot.grantedBytes = creditBytes;
-            FetchOpen.Builder open =
-                    FetchOpen.newBuilder()
-                            .setTopic(wish.partition.topic())
-                            .setPartition(wish.partition.number())
-                            .setStart(
-                                    StartPosition.newBuilder()
-                                            .setPosition(
-                                                    Position.newBuilder().setOffset(wish.offset)))
-                            .setMaxResponseBytes(
-                                    Math.max(1, Math.min(RESPONSE_BYTES, wish.maxBytes)))
-                            .setMaxMessageBytes(memory.maxBatchBytes())
-                            .setIsolation(wish.isolation)
-                            .setIncludeEnds(true)
-                            .setVerifiesChecksums(!metDamage)
-                            .addAllAcceptCompression(acceptsZstd ? List.of() : WITHOUT_ZSTD)
-                            .setDemand(Demand.newBuilder().setBytes(creditBytes));
-            if (wish.leaderEpoch >= 0) {
-                open.setLeaderEpoch(wish.leaderEpoch);
-            }
-            send(FetchRequest.newBuilder().setSlot(slot.number).setOpen(open));
+            byPartition.put(wish.partition, slot);
+            open(slot);
         }
         return slot;
     }
 
-    private static LogFailure noRoom() {
-        return LogFailure.of(
-                LogError.OVERLOADED, "the gateway has no room for more partitions or records");
+    /** Opens a slot at the broker after the records that it has, without credit. */
+    private void open(ReadSlot slot) {
+        stopReading(slot);
+        lastNumber = lastNumber % Integer.MAX_VALUE + 1;
+        slot.number = lastNumber;
+        byNumber.put(slot.number, slot);
+        Wish wish = slot.wish;
+        FetchOpen.Builder open =
+                FetchOpen.newBuilder()
+                        .setTopic(wish.partition.topic())
+                        .setPartition(wish.partition.number())
+                        .setTopicId(slot.opened == null ? "" : slot.opened.getTopicId())
+                        .setStart(
+                                StartPosition.newBuilder()
+                                        .setPosition(
+                                                Position.newBuilder()
+                                                        .setOffset(slot.received.getOffset())))
+                        .setMaxResponseBytes(Math.max(1, Math.min(RESPONSE_BYTES, wish.maxBytes)))
+                        .setMaxMessageBytes(memory.maxBatchBytes())
+                        .setIsolation(wish.isolation)
+                        .setIncludeEnds(true)
+                        .setVerifiesChecksums(!metDamage)
+                        .addAllAcceptCompression(wish.acceptsZstd ? List.of() : WITHOUT_ZSTD)
+                        .setDemand(Demand.newBuilder().setBytes(0));
+        if (wish.leaderEpoch >= 0) {
+            open.setLeaderEpoch(wish.leaderEpoch);
+        }
+        send(slot, FetchRequest.newBuilder().setOpen(open));
     }
 
-    private void send(FetchRequest.Builder request) {
-        if (link == null) {
-            link = new Link();
+    /** Discards all that was read ahead, so that the leader judges the client's own position. */
+    private void startOver(ReadSlot slot) {
+        credit.discardRecords(slot);
+        slot.forgetLog();
+        open(slot);
+    }
+
+    private void send(ReadSlot slot, FetchRequest.Builder request) {
+        FetchRequest built = request.setSlot(slot.number).build();
+        link.send(built, built.getSerializedSize());
+    }
+
+    /**
+     * Asks the leaders for the ends of the slots that were open before this request. Their last
+     * responses may be older than a write that was acknowledged. Never fails.
+     */
+    public CompletableFuture<?> confirmEnds() {
+        List<ReadSlot> asked = wanted.stream().filter(slot -> slot.opened != null).toList();
+        if (asked.isEmpty()) {
+            return completedFuture(null);
         }
-        link.call.sendMessage(request.build());
+        ListOffsetsRequest.Builder request =
+                ListOffsetsRequest.newBuilder().setIsolation(asked.get(0).wish.isolation);
+        for (ReadSlot slot : asked) {
+            request.addQueries(
+                    OffsetQuery.newBuilder()
+                            .setTopic(slot.wish.partition.topic())
+                            .setPartition(slot.wish.partition.number())
+                            .setAnchor(Anchor.ANCHOR_LATEST)
+                            .setIncludeLogStart(true));
+        }
+        return caller.callBesideRecords(
+                        LogServiceGrpc.getListOffsetsMethod(), request.build(), CONFIRMATION)
+                .handle(
+                        (response, thrown) -> {
+                            for (int i = 0; thrown == null && i < asked.size(); i++) {
+                                confirm(asked.get(i), response.getResults(i));
+                            }
+                            return null;
+                        });
+    }
+
+    private void confirm(ReadSlot slot, OffsetResult found) {
+        if (slot.opened == null || byPartition.get(slot.wish.partition) != slot) {
+            return;
+        }
+        if (found.hasError()
+                || !found.getTopicId().equals(slot.opened.getTopicId())
+                || slot.wish.offset < found.getLogStartOffset()) {
+            startOver(slot);
+        } else {
+            slot.noteEnds(found.getLogStartOffset(), found.getPosition().getOffset());
+        }
+    }
+
+    /** Asks for more records for the request in progress. */
+    public void readOn() {
+        credit.grant(wanted, /* requestWaits= */ true);
     }
 
     /**
@@ -202,42 +262,36 @@ public final class Reads implements AutoCloseable {
             ReadSlot.Chunk chunk = slot.chunks.remove();
             taken.add(chunk.bytes());
             bytes += chunk.bytes().remaining();
-            slot.offset = chunk.nextOffset();
-            slot.grantedBytes -= chunk.costBytes();
-            slot.bufferedCostBytes -= chunk.costBytes();
+            slot.offset = chunk.lastOffset() + 1;
         }
-        slot.bufferedBytes -= bytes;
-        bufferedBytes -= bytes;
+        credit.handOut(slot, bytes);
         return taken;
     }
 
     /** Ends the request that {@link #begin} began. */
     public void finish() {
         onChange = () -> {};
+        credit.grant(wanted, /* requestWaits= */ false);
         wanted.forEach(slot -> slot.wanted = false);
         wanted = List.of();
-        readOn();
     }
 
     /** Closes a slot, and discards its records. */
     public void drop(ReadSlot slot) {
-        if (!byPartition.remove(slot.partition, slot)) {
-            return;
+        if (byPartition.remove(slot.wish.partition, slot)) {
+            stopReading(slot);
+            credit.discardRecords(slot);
+            memory.slots().release(SLOT_BYTES);
         }
-        stopReading(slot);
-        memory.fetched().release(SLOT_BYTES + slot.bufferedBytes);
-        bufferedBytes -= slot.bufferedBytes;
-        slot.bufferedBytes = 0;
-        slot.chunks.clear();
     }
 
     /** Closes a slot at the broker, unless it has ended there. */
     private void stopReading(ReadSlot slot) {
-        if (byNumber.remove(slot.number) != null) {
-            send(
-                    FetchRequest.newBuilder()
-                            .setSlot(slot.number)
-                            .setClose(FetchClose.getDefaultInstance()));
+        slot.isOpen = false;
+        slot.creditBytes = 0;
+        credit.endTurn(slot);
+        if (byNumber.remove(slot.number, slot)) {
+            send(slot, FetchRequest.newBuilder().setClose(FetchClose.getDefaultInstance()));
         }
     }
 
@@ -245,68 +299,86 @@ public final class Reads implements AutoCloseable {
     public void dropUnused() {
         dropIf(slot -> !slot.wanted && !slot.recentlyWanted);
         byPartition.values().forEach(slot -> slot.recentlyWanted = false);
-        readOn();
     }
 
     private void dropIf(Predicate<ReadSlot> condition) {
         byPartition.values().stream().filter(condition).toList().forEach(this::drop);
     }
 
-    /**
-     * Requests the next response if there is room for it. Makes room if a request waits behind
-     * records of other partitions.
-     */
-    private void readOn() {
-        if (link == null || link.requested) {
-            return;
-        }
-        while (bufferedBytes >= MAX_BUFFERED_BYTES
-                && !wanted.isEmpty()
-                && wanted.stream().allMatch(slot -> slot.chunks.isEmpty())) {
-            drop(
-                    Collections.max(
-                            byPartition.values(),
-                            Comparator.comparingLong(ReadSlot::bufferedBytes)));
-        }
-        if (bufferedBytes < MAX_BUFFERED_BYTES) {
-            link.requested = true;
-            link.call.request(1);
-        }
-    }
-
-    private void receive(ReadSlot slot, FetchResponse response) {
-        if (response.hasOpened()) {
-            slot.opened = response.getOpened();
-        }
-        if (response.hasClosed()) {
-            byNumber.remove(slot.number);
-            slot.failure = Failures.of(response.getClosed());
-            return;
-        }
-        slot.noteEnds(response);
-        slot.logStartOffset = response.getLogStartOffset();
-        long nextOffset = response.getNext().getOffset();
-        if (nextOffset <= slot.receivedOffset) {
-            slot.grantedBytes -= response.getCostBytes();
+    private void onResponse(FetchResponse response) {
+        response.getPartsList().forEach(this::onResponse);
+        ReadSlot slot = byNumber.get(response.getSlot());
+        if (slot == null) {
             return;
         }
         try {
-            verify(response);
-            ByteBuffer bytes =
-                    converter.convert(
-                            response, slot.receivedOffset, slot.opened.getUsesAppendTime());
-            if (!memory.fetched().tryTake(bytes.remaining())) {
-                throw new RefusedException(noRoom());
+            if (response.hasClosed()) {
+                byNumber.remove(slot.number);
+                onSlotEnd(slot, Failures.of(response.getClosed()));
+            } else {
+                receive(slot, response);
             }
-            slot.chunks.add(new ReadSlot.Chunk(bytes, nextOffset, response.getCostBytes()));
-            slot.receivedOffset = nextOffset;
-            slot.bufferedCostBytes += response.getCostBytes();
-            slot.bufferedBytes += bytes.remaining();
-            bufferedBytes += bytes.remaining();
         } catch (RefusedException e) {
-            stopReading(slot);
-            slot.failure = e.failure();
+            onSlotEnd(slot, e.failure());
         }
+        if (slot.wanted) {
+            onChange.run();
+        }
+    }
+
+    private void onEnd(LogFailure failure) {
+        List<ReadSlot> open = List.copyOf(byNumber.values());
+        byNumber.clear();
+        open.forEach(slot -> onSlotEnd(slot, failure));
+        onChange.run();
+    }
+
+    private void onSlotEnd(ReadSlot slot, LogFailure failure) {
+        if (failure.error() == LogError.RECONNECT) {
+            open(slot);
+        } else {
+            stopReading(slot);
+            slot.failure = failure;
+        }
+    }
+
+    private void receive(ReadSlot slot, FetchResponse response) throws RefusedException {
+        if (response.hasOpened()) {
+            if (slot.opened != null
+                    && slot.opened.getLeaderEpoch() != response.getOpened().getLeaderEpoch()) {
+                throw new RefusedException(
+                        LogFailure.of(LogError.NOT_LEADER, "the leader has changed"));
+            }
+            slot.opened = response.getOpened();
+            slot.isOpen = true;
+        }
+        slot.noteEnds(response);
+        slot.creditBytes -= response.getCostBytes();
+        if (response.getNext().getOffset() > slot.received.getOffset()) {
+            keepRecords(slot, response);
+        }
+        if (slot.creditBytes <= 0 || !slot.isBehind()) {
+            credit.endTurn(slot);
+        }
+    }
+
+    private void keepRecords(ReadSlot slot, FetchResponse response) throws RefusedException {
+        verify(response);
+        int batches = response.getBatchesCount();
+        Optional<ReadSlot.Chunk> chunk =
+                converter.convert(
+                        response, slot.received.getOffset(), slot.opened.getUsesAppendTime());
+        if (chunk.isPresent() && !credit.keep(slot, chunk.get().bytes().remaining(), batches)) {
+            open(slot); // to read them again in its turn
+            return;
+        }
+        chunk.ifPresent(slot.chunks::add);
+        slot.received = response.getNext();
+        slot.endsWithMarker =
+                batches > 0
+                        && (response.getBatches(batches - 1).getFlags()
+                                        & RecordBatchLayout.FLAG_CONTROL)
+                                != 0;
     }
 
     /** Verifies the batches, because the conversion would give damaged ones a valid checksum. */
@@ -329,39 +401,6 @@ public final class Reads implements AutoCloseable {
     public void close() {
         byNumber.clear();
         dropIf(slot -> true);
-        if (link != null) {
-            link.call.cancel("the connection needs this stream no longer", null);
-            link = null;
-        }
-    }
-
-    private final class Link extends ClientCall.Listener<FetchResponse> {
-        private final ClientCall<FetchRequest, FetchResponse> call =
-                caller.stream(FetchMethod.METHOD, this);
-        private boolean requested;
-
-        @Override
-        public void onMessage(FetchResponse response) {
-            requested = false;
-            ReadSlot slot = link == this ? byNumber.get(response.getSlot()) : null;
-            if (slot != null) {
-                receive(slot, response);
-                if (slot.wanted) {
-                    onChange.run();
-                }
-            }
-            readOn();
-        }
-
-        @Override
-        public void onClose(Status status, Metadata trailers) {
-            if (link == this) {
-                link = null;
-                LogFailure failure = Failures.of(status.asRuntimeException(trailers));
-                byNumber.values().forEach(slot -> slot.failure = failure);
-                byNumber.clear();
-                onChange.run();
-            }
-        }
+        link.cancel();
     }
 }

@@ -1,17 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.cluster;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import com.google.common.collect.Lists;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.DescribeTopicResponse;
+import io.taffrail.api.v1.ListReassignmentsRequest;
+import io.taffrail.api.v1.ListReassignmentsResponse;
 import io.taffrail.api.v1.ListTopicsRequest;
+import io.taffrail.api.v1.ListTopicsResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.PartitionDescription;
+import io.taffrail.api.v1.ReassignmentStatus;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.model.cluster.TopicEntry;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -20,51 +26,84 @@ public final class Topics {
     /** Limit of WatchTopics and of a page. */
     private static final int NAMES_IN_A_CALL = 5_000;
 
-    /** Topic for a call that wants only the cluster's id. It need not exist, or be allowed. */
+    /**
+     * Topic for a broker of an earlier version, which needs one. It need not exist, or be allowed.
+     */
     private static final String ANY_TOPIC = TopicEntry.GROUPS;
 
     private Topics() {}
 
     /** Returns the names of all topics that the caller may describe, without internal ones. */
     public static CompletableFuture<List<String>> names(Caller caller) {
-        return namesFrom(caller, "", new ArrayList<>());
-    }
-
-    private static CompletableFuture<List<String>> namesFrom(
-            Caller caller, String token, List<String> names) {
-        return caller.call(
-                        AdminServiceGrpc.getListTopicsMethod(),
-                        ListTopicsRequest.newBuilder()
-                                .setPageSize(NAMES_IN_A_CALL)
-                                .setPageToken(token)
-                                .build())
-                .thenCompose(
-                        page -> {
-                            page.getTopicsList().forEach(topic -> names.add(topic.getTopic()));
-                            return page.getNextPageToken().isEmpty()
-                                    ? CompletableFuture.completedFuture(names)
-                                    : namesFrom(caller, page.getNextPageToken(), names);
-                        });
+        ListTopicsRequest.Builder request =
+                ListTopicsRequest.newBuilder().setPageSize(NAMES_IN_A_CALL);
+        return Pages.all(
+                token ->
+                        caller.call(
+                                AdminServiceGrpc.getListTopicsMethod(),
+                                request.setPageToken(token).build()),
+                page -> page.getTopicsList().stream().map(topic -> topic.getTopic()).toList(),
+                ListTopicsResponse::getNextPageToken);
     }
 
     /** Returns the cluster's id, and the leaders of topics. May also name an internal topic. */
     public static CompletableFuture<WatchTopicsResponse> leaders(
             Caller caller, List<String> names) {
+        if (names.isEmpty()) {
+            return watch(caller, names)
+                    .exceptionallyCompose(
+                            thrown ->
+                                    Failures.of(thrown).isInvalidArgument()
+                                            ? watch(caller, List.of(ANY_TOPIC))
+                                            : failedFuture(thrown));
+        }
         CompletableFuture<WatchTopicsResponse.Builder> all =
                 CompletableFuture.completedFuture(WatchTopicsResponse.newBuilder());
-        for (List<String> some :
-                Lists.partition(names.isEmpty() ? List.of(ANY_TOPIC) : names, NAMES_IN_A_CALL)) {
+        for (List<String> some : Lists.partition(names, NAMES_IN_A_CALL)) {
             all =
                     all.thenCompose(
                             merged ->
-                                    caller.call(
-                                                    LogServiceGrpc.getWatchTopicsMethod(),
-                                                    WatchTopicsRequest.newBuilder()
-                                                            .addAllTopics(some)
-                                                            .build())
-                                            .thenApply(merged::mergeFrom));
+                                    watch(caller, some)
+                                            .thenApply(merged.clearBrokers()::mergeFrom));
         }
         return all.thenApply(WatchTopicsResponse.Builder::build);
+    }
+
+    private static CompletableFuture<WatchTopicsResponse> watch(Caller caller, List<String> names) {
+        return caller.call(
+                LogServiceGrpc.getWatchTopicsMethod(),
+                WatchTopicsRequest.newBuilder()
+                        .addAllTopics(names)
+                        .setIncludeReplicas(true)
+                        .build());
+    }
+
+    /** Returns all partitions of a topic, with the sizes and lags of their replicas. */
+    public static CompletableFuture<List<PartitionDescription>> progress(
+            Caller caller, String topic) {
+        DescribeTopicRequest.Builder request =
+                DescribeTopicRequest.newBuilder().setTopic(topic).setIncludeProgress(true);
+        return Pages.all(
+                token ->
+                        caller.call(
+                                AdminServiceGrpc.getDescribeTopicMethod(),
+                                request.setPageToken(token).build()),
+                page -> page.getTopic().getPartitionsList(),
+                DescribeTopicResponse::getNextPageToken);
+    }
+
+    public static CompletableFuture<List<ReassignmentStatus>> reassignments(Caller caller) {
+        return Pages.all(
+                token ->
+                        caller.call(
+                                AdminServiceGrpc.getListReassignmentsMethod(),
+                                ListReassignmentsRequest.newBuilder().setPageToken(token).build()),
+                ListReassignmentsResponse::getReassignmentsList,
+                ListReassignmentsResponse::getNextPageToken);
+    }
+
+    public static CompletableFuture<TopicDescription> describe(Caller caller, String topic) {
+        return describe(caller, DescribeTopicRequest.newBuilder().setTopic(topic));
     }
 
     /** Returns a topic with its settings, and without most of its partitions. */

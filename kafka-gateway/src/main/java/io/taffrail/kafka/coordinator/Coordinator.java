@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.coordinator;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
+import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
+import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
-import io.taffrail.api.v1.LeaseGroupRequest;
+import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.Groups;
 import io.taffrail.kafka.group.ClassicGroup;
 import io.taffrail.kafka.group.GroupView;
 import io.taffrail.kafka.group.Identity;
@@ -21,7 +26,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.RefusedException;
-import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,32 +43,31 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Coordinator of the groups whose members join at this gateway. It holds the cluster's lease of
- * each group while that has members, so two gateways never both commit for it. Members are in
- * memory only: after a failure they join again. Thread-safe; all state belongs to one thread, which
- * also completes the futures.
+ * each group while that has members, so two gateways never both commit for it. A gateway that stops
+ * leaves the members with the lease. After a failure they join again. Thread-safe; all state
+ * belongs to one thread, which also completes the futures.
  */
 public final class Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
     private static final int TICK_MS = 100;
     private static final int RETRY_MS = 250;
-    private static final int RENEWALS_IN_A_LEASE = 4;
-
-    /** Short, so that another broker can be tried before the lease ends. */
-    private static final Duration RENEWAL_TIMEOUT = Duration.ofSeconds(2);
 
     /** Result of a commit: the broker's answer, unless the group has refused it. */
     public record Committed(Verdict verdict, List<com.google.rpc.Status> results) {}
 
-    private final String holder;
+    private final Leases leases;
     private final long maxBytes;
-    private final Function<GroupView, List<LeasedMember>> report;
+
     private final ScheduledExecutorService thread;
     private final Map<String, HostedGroup> groups = new HashMap<>();
 
     /** Memory of all groups at the last tick, plus what has arrived since. */
     private long bytes;
 
+    private boolean stopped;
     private volatile double use;
+    private volatile int groupCount;
+    private volatile int memberCount;
 
     /**
      * Creates a coordinator that has not started.
@@ -76,9 +80,9 @@ public final class Coordinator {
             long maxBytes,
             Function<GroupView, List<LeasedMember>> report,
             ScheduledExecutorService thread) {
-        this.holder = holder;
+        this.leases = new Leases(holder, report);
         this.maxBytes = maxBytes;
-        this.report = report;
+
         this.thread = thread;
     }
 
@@ -90,6 +94,14 @@ public final class Coordinator {
     /** Returns the used part of the memory for groups, as of the last tick. */
     public double use() {
         return use;
+    }
+
+    public int groupCount() {
+        return groupCount;
+    }
+
+    public int memberCount() {
+        return memberCount;
     }
 
     private <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> step) {
@@ -129,23 +141,110 @@ public final class Coordinator {
     private CompletableFuture<JoinAnswer> admitAndJoin(
             Caller caller, String groupId, Identity sender, Terms terms) {
         HostedGroup group = groups.get(groupId);
+        if (stopped) {
+            return completedFuture(JoinAnswer.refusal(Verdict.NOT_COORDINATOR, sender.memberId()));
+        }
         if (group != null && group.lease == 0) {
             return group.asked.thenComposeAsync(
                     done -> admitAndJoin(caller, groupId, sender, terms), thread);
         }
-        if (group != null && group.admitted.containsKey(caller.principal())) {
+        if (group != null
+                && group.admitted.containsKey(caller.principal())
+                && nowMs() < group.leaseEndMs) {
             return joinAdmitted(group, caller, sender, terms);
         }
         HostedGroup hosted = groups.computeIfAbsent(groupId, HostedGroup::new);
-        return lease(hosted, caller)
+        return take(hosted, caller)
+                .thenCompose(done -> joinAdmitted(hosted, caller, sender, terms));
+    }
+
+    /** Takes or renews the lease in a caller's name, which admits its principal. */
+    private CompletableFuture<Void> take(HostedGroup group, Caller caller) {
+        return leases.take(group, caller, nowMs())
+                .thenAccept(
+                        former -> {
+                            group.admitted.put(caller.principal(), caller);
+                            former.filter(any -> bytes < maxBytes)
+                                    .ifPresent(
+                                            view -> {
+                                                group.members.restore(nowMs(), view);
+                                                bytes += group.members.bytes();
+                                            });
+                        })
                 .whenComplete(
                         (done, thrown) -> {
-                            if (hosted.lease == 0) {
-                                groups.remove(groupId, hosted);
+                            if (group.lease == 0) {
+                                groups.remove(group.id, group);
                             }
-                            hosted.asked.complete(null);
-                        })
-                .thenCompose(done -> joinAdmitted(hosted, caller, sender, terms));
+                            group.asked.complete(null);
+                        });
+    }
+
+    /**
+     * Completes with NONE if this gateway may answer for a group's members. Takes a group that
+     * another one has handed over.
+     */
+    private CompletableFuture<Verdict> locate(Caller caller, String groupId) {
+        HostedGroup group = groups.get(groupId);
+        if (stopped) {
+            return completedFuture(Verdict.NOT_COORDINATOR);
+        }
+        if (group == null) {
+            return Groups.describe(caller, groupId)
+                    .thenCompose(
+                            found ->
+                                    locate(
+                                            caller,
+                                            groupId,
+                                            found.orElse(DescribeGroupResponse.getDefaultInstance())
+                                                    .getGroup()))
+                    .exceptionally(thrown -> verdictOf(Failures.of(thrown)));
+        }
+        if (group.lease == 0) {
+            return group.asked.thenComposeAsync(done -> locate(caller, groupId), thread);
+        }
+        // The members are kept, because a cluster that restarts keeps the lease too.
+        return completedFuture(
+                nowMs() < group.leaseEndMs ? Verdict.NONE : Verdict.COORDINATOR_NOT_AVAILABLE);
+    }
+
+    private CompletableFuture<Verdict> locate(Caller caller, String groupId, GroupSummary stored) {
+        if (stopped || groups.containsKey(groupId)) {
+            return locate(caller, groupId);
+        }
+        if (stored.getLeaseHandedOver()) {
+            return take(groups.computeIfAbsent(groupId, HostedGroup::new), caller)
+                    .thenCompose(done -> locate(caller, groupId));
+        }
+        boolean isElsewhere =
+                !stored.getLeaseHolder().isEmpty()
+                        && !stored.getLeaseHolder().equals(leases.holder());
+        return completedFuture(isElsewhere ? Verdict.NOT_COORDINATOR : Verdict.NONE);
+    }
+
+    private static Verdict verdictOf(LogFailure failure) {
+        return switch (failure.error()) {
+            case ACCESS_DENIED -> Verdict.GROUP_AUTHORIZATION_FAILED;
+            case INVALID_ARGUMENT -> Verdict.INVALID_GROUP_ID;
+            case MEMBER_EXISTS -> Verdict.NOT_COORDINATOR;
+            default -> Verdict.COORDINATOR_NOT_AVAILABLE;
+        };
+    }
+
+    /** Runs a member's request if this gateway answers for its group. */
+    private <T> CompletableFuture<T> ifHere(
+            Caller caller,
+            String groupId,
+            Function<Verdict, T> refusal,
+            Supplier<CompletableFuture<T>> step) {
+        return run(
+                () ->
+                        locate(caller.on(thread), groupId)
+                                .thenCompose(
+                                        verdict ->
+                                                verdict == Verdict.NONE
+                                                        ? step.get()
+                                                        : completedFuture(refusal.apply(verdict))));
     }
 
     private CompletableFuture<JoinAnswer> joinAdmitted(
@@ -173,12 +272,14 @@ public final class Coordinator {
      * Returns the members of a group, and notes the caller, whose token may be newer. A group that
      * is not here has none.
      */
-    private ClassicGroup membersOf(String groupId, Caller caller) {
+    private ClassicGroup membersOf(String groupId, Caller caller, Identity sender) {
         HostedGroup group = groups.get(groupId);
         if (group == null) {
             return new ClassicGroup();
         }
-        group.admitted.replace(caller.principal(), caller.on(thread));
+        if (group.members.has(sender)) {
+            group.admitted.put(caller.principal(), caller.on(thread));
+        }
         return group.members;
     }
 
@@ -188,11 +289,14 @@ public final class Coordinator {
             Identity sender,
             int generation,
             Map<String, ByteString> assignments) {
-        return run(
+        return ifHere(
+                caller,
+                groupId,
+                SyncAnswer::refusal,
                 () -> {
                     requireRoom(assignments.values().stream().mapToLong(ByteString::size).sum());
                     CompletableFuture<SyncAnswer> answer = new CompletableFuture<>();
-                    membersOf(groupId, caller)
+                    membersOf(groupId, caller, sender)
                             .sync(nowMs(), sender, generation, assignments, answer::complete);
                     return answer;
                 });
@@ -200,8 +304,14 @@ public final class Coordinator {
 
     public CompletableFuture<Verdict> heartbeat(
             Caller caller, String groupId, Identity sender, int generation) {
-        return CompletableFuture.supplyAsync(
-                () -> membersOf(groupId, caller).heartbeat(nowMs(), sender, generation), thread);
+        return ifHere(
+                caller,
+                groupId,
+                verdict -> verdict,
+                () ->
+                        completedFuture(
+                                membersOf(groupId, caller, sender)
+                                        .heartbeat(nowMs(), sender, generation)));
     }
 
     /**
@@ -210,13 +320,20 @@ public final class Coordinator {
      */
     public CompletableFuture<List<Verdict>> leave(
             Caller caller, String groupId, List<Identity> senders) {
-        return run(
+        return ifHere(
+                caller,
+                groupId,
+                verdict -> Collections.nCopies(senders.size(), verdict),
                 () -> {
-                    ClassicGroup members = membersOf(groupId, caller);
                     List<Verdict> verdicts =
-                            senders.stream().map(sender -> members.leave(nowMs(), sender)).toList();
+                            senders.stream()
+                                    .map(
+                                            sender ->
+                                                    membersOf(groupId, caller, sender)
+                                                            .leave(nowMs(), sender))
+                                    .toList();
                     HostedGroup group = groups.get(groupId);
-                    return group != null && group.lease != 0 && members.isUnused()
+                    return group != null && group.lease != 0 && group.members.isUnused()
                             ? release(group).thenApply(done -> verdicts)
                             : CompletableFuture.completedFuture(verdicts);
                 });
@@ -228,31 +345,59 @@ public final class Coordinator {
             Identity sender,
             int generation,
             List<GroupPosition> positions) {
+        Supplier<CompletableFuture<Committed>> step =
+                () -> store(caller, groupId, sender, generation, positions);
+        return generation < 0
+                ? run(step)
+                : ifHere(caller, groupId, verdict -> new Committed(verdict, List.of()), step);
+    }
+
+    private CompletableFuture<Committed> store(
+            Caller caller,
+            String groupId,
+            Identity sender,
+            int generation,
+            List<GroupPosition> positions) {
+        Verdict verdict = membersOf(groupId, caller, sender).mayCommit(nowMs(), sender, generation);
+        if (verdict != Verdict.NONE || positions.isEmpty()) {
+            return CompletableFuture.completedFuture(new Committed(verdict, List.of()));
+        }
+        HostedGroup group = groups.get(groupId);
+        CommitRequest request =
+                CommitRequest.newBuilder()
+                        .setGroupId(groupId)
+                        .setLease(group == null ? 0 : group.lease)
+                        .setAllowRewind(true)
+                        .setVerbatim(true)
+                        .addAllPositions(positions)
+                        .build();
+        CompletableFuture<CommitResponse> answered =
+                caller.on(thread).callPatiently(GroupServiceGrpc.getCommitMethod(), request);
+        if (group != null) {
+            group.commits =
+                    CompletableFuture.allOf(
+                            group.commits, answered.handle((response, thrown) -> null));
+        }
+        return answered.thenApply(
+                response -> new Committed(Verdict.NONE, response.getResultsList()));
+    }
+
+    /** Deletes positions, under the group's lease if it has one here. */
+    public CompletableFuture<?> deletePositions(
+            Caller caller, String groupId, List<GroupPosition> partitions) {
+        DeleteGroupOffsetsRequest.Builder request =
+                DeleteGroupOffsetsRequest.newBuilder()
+                        .setGroupId(groupId)
+                        .addAllPartitions(partitions);
         return run(
-                () -> {
-                    Verdict verdict =
-                            membersOf(groupId, caller).mayCommit(nowMs(), sender, generation);
-                    if (verdict != Verdict.NONE || positions.isEmpty()) {
-                        return CompletableFuture.completedFuture(new Committed(verdict, List.of()));
-                    }
-                    HostedGroup group = groups.get(groupId);
-                    CommitRequest request =
-                            CommitRequest.newBuilder()
-                                    .setGroupId(groupId)
-                                    .setLease(group == null ? 0 : group.lease)
-                                    .setAllowRewind(true)
-                                    .addAllPositions(positions)
-                                    .build();
-                    CompletableFuture<CommitResponse> answered =
-                            caller.on(thread).call(GroupServiceGrpc.getCommitMethod(), request);
-                    if (group != null) {
-                        group.commits =
-                                CompletableFuture.allOf(
-                                        group.commits, answered.handle((response, thrown) -> null));
-                    }
-                    return answered.thenApply(
-                            response -> new Committed(Verdict.NONE, response.getResultsList()));
-                });
+                () ->
+                        caller.callPatiently(
+                                GroupServiceGrpc.getDeleteGroupOffsetsMethod(),
+                                request.setLease(
+                                                groups.containsKey(groupId)
+                                                        ? groups.get(groupId).lease
+                                                        : 0)
+                                        .build()));
     }
 
     /**
@@ -291,16 +436,13 @@ public final class Coordinator {
             }
         }
         use = (double) bytes / maxBytes;
+        groupCount = groups.size();
+        memberCount = groups.values().stream().mapToInt(group -> group.members.size()).sum();
     }
 
     private void tick(HostedGroup group, long nowMs) {
         group.members.tick(nowMs);
-        if (nowMs >= group.leaseEndMs) {
-            LOG.warn(
-                    "the lease of group {} could not be renewed in time; its members will join again",
-                    PlainText.line(group.id));
-            dissolve(group);
-        } else if (group.members.isUnused()) {
+        if (group.members.isUnused()) {
             var unused = release(group);
         } else if (!group.renewing
                 && (nowMs >= group.renewalMs || group.members.state() != group.reported)) {
@@ -313,7 +455,7 @@ public final class Coordinator {
         group.renewing = true;
         group.renewalMs = nowMs() + RETRY_MS;
         var unused =
-                lease(group, caller)
+                leases.renew(group, caller, nowMs())
                         .whenComplete(
                                 (done, thrown) -> {
                                     group.renewing = false;
@@ -325,7 +467,14 @@ public final class Coordinator {
 
     private void renewalFailed(HostedGroup group, Caller caller, LogFailure failure) {
         switch (failure.error()) {
-            case GRANT_LOST, MEMBER_EXISTS, WRONG_GROUP_KIND -> dissolve(group);
+            case GRANT_LOST, MEMBER_EXISTS, WRONG_GROUP_KIND -> {
+                if (groups.get(group.id) == group) {
+                    LOG.warn(
+                            "the lease of group {} could not be renewed in time; its members will join again",
+                            PlainText.line(group.id));
+                }
+                dissolve(group);
+            }
             case ACCESS_DENIED -> {
                 group.members.dismiss(nowMs(), caller.principal());
                 group.admitted.remove(caller.principal());
@@ -333,36 +482,8 @@ public final class Coordinator {
                     dissolve(group);
                 }
             }
-            default -> {} // tried again until the lease ends
+            default -> {} // tried again until all sessions have ended
         }
-    }
-
-    /** Takes or renews the lease, and reports the members. */
-    private CompletableFuture<Void> lease(HostedGroup group, Caller caller) {
-        long askedMs = nowMs();
-        GroupView view = group.members.view();
-        group.reported = view.state();
-        LeaseGroupRequest request =
-                requestFor(group)
-                        .setProtocol(view.protocolType())
-                        .addAllMembers(report.apply(view))
-                        .setRebalancing(view.state() != ClassicGroup.State.STABLE)
-                        .build();
-        return caller.call(GroupServiceGrpc.getLeaseGroupMethod(), request, RENEWAL_TIMEOUT)
-                .thenAccept(
-                        granted -> {
-                            group.lease = granted.getLease();
-                            group.leaseEndMs = askedMs + granted.getTimeoutMs();
-                            group.renewalMs =
-                                    askedMs + granted.getTimeoutMs() / RENEWALS_IN_A_LEASE;
-                        });
-    }
-
-    private LeaseGroupRequest.Builder requestFor(HostedGroup group) {
-        return LeaseGroupRequest.newBuilder()
-                .setGroupId(group.id)
-                .setHolder(holder)
-                .setLease(group.lease);
     }
 
     private void dissolve(HostedGroup group) {
@@ -370,30 +491,25 @@ public final class Coordinator {
         group.members.dissolve();
     }
 
-    /**
-     * Returns the lease after the last commit. Never fails, because a lease also ends by itself.
-     */
     private CompletableFuture<Void> release(HostedGroup group) {
         dissolve(group);
-        return group.commits
-                .thenCompose(
-                        done ->
-                                group.nextCaller()
-                                        .call(
-                                                GroupServiceGrpc.getLeaseGroupMethod(),
-                                                requestFor(group).setRelease(true).build(),
-                                                RENEWAL_TIMEOUT))
-                .handle((response, thrown) -> null);
+        return leases.release(group);
     }
 
-    /** Returns all leases, so that another gateway can take the groups at once. */
-    public CompletableFuture<Void> releaseAll() {
+    /** Leaves all groups to other gateways, and takes no more. */
+    public CompletableFuture<Void> handOver() {
         return run(
-                () ->
-                        CompletableFuture.allOf(
-                                List.copyOf(groups.values()).stream()
-                                        .filter(group -> group.lease != 0)
-                                        .map(this::release)
-                                        .toArray(CompletableFuture<?>[]::new)));
+                () -> {
+                    stopped = true;
+                    return CompletableFuture.allOf(
+                            List.copyOf(groups.values()).stream()
+                                    .map(this::handOver)
+                                    .toArray(CompletableFuture<?>[]::new));
+                });
+    }
+
+    private CompletableFuture<Void> handOver(HostedGroup group) {
+        return group.asked.thenCompose(
+                done -> group.lease == 0 ? completedFuture(null) : release(group));
     }
 }

@@ -1,25 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.coordinator;
 
+import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.kafka.coordinator.Topology.Node;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * All gateways of a cluster, which Kafka's clients see as its brokers. Each gateway serves every
- * partition, so their views of each other need not agree. Thread-safe.
+ * Gateways that run as processes of their own. The id of each is its index in their list.
+ * Thread-safe.
  */
-public final class Gateways {
+public final class Gateways implements Peers {
     private static final int PROBE_TIMEOUT_MS = 2_000;
-
-    /** Gateway, with its index in the list of all as its id. */
-    public record Node(int id, HostPort address) {}
 
     private final List<Node> all;
     private final Node self;
@@ -29,12 +27,13 @@ public final class Gateways {
     public Gateways(List<HostPort> addresses, HostPort own) {
         this.all =
                 IntStream.range(0, addresses.size())
-                        .mapToObj(id -> new Node(id, addresses.get(id)))
+                        .mapToObj(id -> new Node(id, addresses.get(id), null))
                         .toList();
         this.self = all.get(addresses.indexOf(own));
         answering.add(self);
     }
 
+    @Override
     public Node self() {
         return self;
     }
@@ -43,26 +42,21 @@ public final class Gateways {
         return all.stream().filter(node -> !node.equals(self)).toList();
     }
 
-    public List<Node> alive() {
-        return all.stream().filter(answering::contains).toList();
+    @Override
+    public Topology topology(WatchTopicsResponse cluster) {
+        List<Node> alive = all.stream().filter(answering::contains).toList();
+        return new Topology(all, alive.isEmpty() ? List.of(self) : alive, self);
     }
 
-    /** Returns the living gateway that has this address. */
-    public Optional<Node> at(String address) {
-        return alive().stream().filter(node -> node.address.toString().equals(address)).findFirst();
+    @Override
+    public boolean areBrokers() {
+        return false;
     }
 
-    /**
-     * Returns the gateway that clients should use for a group or a partition. It changes only if a
-     * gateway fails or returns.
-     */
-    public Node choose(String name, int number) {
-        int first = Math.floorMod(name.hashCode() + number, all.size());
-        return IntStream.range(first, first + all.size())
-                .mapToObj(index -> all.get(index % all.size()))
-                .filter(answering::contains)
-                .findFirst()
-                .orElseThrow();
+    /** Sends clients to the other gateways from now on. Returns whether one of them runs. */
+    public boolean leave() {
+        answering.remove(self);
+        return !answering.isEmpty();
     }
 
     /**
@@ -73,7 +67,7 @@ public final class Gateways {
     public void probe(Node other) {
         try (Socket socket = new Socket()) {
             socket.connect(
-                    new InetSocketAddress(other.address.host(), other.address.port()),
+                    new InetSocketAddress(other.address().host(), other.address().port()),
                     PROBE_TIMEOUT_MS);
             socket.setSoTimeout(PROBE_TIMEOUT_MS);
             socket.shutdownOutput();

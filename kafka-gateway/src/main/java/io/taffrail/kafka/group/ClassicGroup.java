@@ -334,6 +334,36 @@ public final class ClassicGroup {
         members.all().forEach(member -> member.refuseRequests(Verdict.NOT_COORDINATOR));
     }
 
+    /**
+     * Continues in a new group where another coordinator has stopped. Every session begins again,
+     * and so does a rebalance in progress.
+     */
+    public void restore(long nowMs, GroupView former) {
+        generation = former.generation();
+        leaderId = former.leaderId();
+        protocolType = former.protocolType();
+        protocol = former.protocol();
+        for (MemberView each : former.members()) {
+            Member member = new Member(each.identity(), each.terms());
+            member.assignment = each.assignment();
+            member.synced = true;
+            member.renewSession(nowMs);
+            members.add(member);
+        }
+        state = State.STABLE;
+        if (former.state() != State.STABLE || former.members().isEmpty()) {
+            rebalance(nowMs);
+        }
+    }
+
+    public boolean has(Identity sender) {
+        return members.check(sender) == Verdict.NONE;
+    }
+
+    public int size() {
+        return members.all().size();
+    }
+
     /** Returns whether the group has no member, and expects none. */
     public boolean isUnused() {
         return state == State.EMPTY && offeredIds.isEmpty();
@@ -346,6 +376,8 @@ public final class ClassicGroup {
     public GroupView view() {
         return new GroupView(
                 state,
+                generation,
+                leaderId,
                 protocolType,
                 protocol,
                 members.all().stream().map(member -> member.view(protocol)).toList());

@@ -5,4 +5,9 @@ import java.util.List;
 
 /** State of a group at one moment. */
 public record GroupView(
-        ClassicGroup.State state, String protocolType, String protocol, List<MemberView> members) {}
+        ClassicGroup.State state,
+        int generation,
+        String leaderId,
+        String protocolType,
+        String protocol,
+        List<MemberView> members) {}

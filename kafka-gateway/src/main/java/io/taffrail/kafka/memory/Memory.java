@@ -16,11 +16,13 @@ public final class Memory {
     private final Budget requests;
     private final Budget messages;
     private final Budget fetched;
+    private final Budget slots;
 
     public Memory(long heapBytes) {
         this.heapBytes = heapBytes;
         this.requests = new Budget(heapBytes / 6);
         this.messages = new Budget(heapBytes / 8);
+        this.slots = new Budget(heapBytes / 8);
         this.fetched = new Budget(heapBytes / 6);
     }
 
@@ -40,12 +42,14 @@ public final class Memory {
         return messages;
     }
 
-    /**
-     * Returns the budget of records on their way to consumers. Records that exceed it are read
-     * again later.
-     */
+    /** Returns the budget of records on their way to consumers. Connections take turns for it. */
     public Budget fetched() {
         return fetched;
+    }
+
+    /** Returns the budget of the partitions that consumers read. Further ones are refused. */
+    public Budget slots() {
+        return slots;
     }
 
     public long groupBytes() {

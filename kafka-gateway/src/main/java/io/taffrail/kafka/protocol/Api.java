@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -17,6 +18,7 @@ import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -26,8 +28,10 @@ import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -174,6 +178,26 @@ record Api<Q extends ApiMessage>(
                             IncrementalAlterConfigsRequestData::new,
                             IncrementalAlterConfigsHandler::answer),
                     new Api<>(
+                            ApiKeys.ALTER_CONFIGS,
+                            2,
+                            AlterConfigsRequestData::new,
+                            AlterConfigsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_LOG_DIRS,
+                            4,
+                            DescribeLogDirsRequestData::new,
+                            DescribeLogDirsHandler::answer),
+                    new Api<>(
+                            ApiKeys.OFFSET_DELETE,
+                            0,
+                            OffsetDeleteRequestData::new,
+                            OffsetDeleteHandler::answer),
+                    new Api<>(
+                            ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+                            0,
+                            ListPartitionReassignmentsRequestData::new,
+                            ListPartitionReassignmentsHandler::answer),
+                    new Api<>(
                             ApiKeys.DESCRIBE_ACLS,
                             3,
                             DescribeAclsRequestData::new,
@@ -197,9 +221,12 @@ record Api<Q extends ApiMessage>(
         return version >= key.oldestVersion() && version <= lastVersion;
     }
 
-    /** Reads a request, and returns the step that carries it out. */
-    Function<Call, CompletableFuture<? extends ApiMessage>> read(Readable bytes, short version) {
+    /** Request, with the step that carries it out. */
+    record Parsed(
+            ApiMessage request, Function<Call, CompletableFuture<? extends ApiMessage>> work) {}
+
+    Parsed read(Readable bytes, short version) {
         Q request = reader.apply(bytes, version);
-        return call -> handler.apply(request, call);
+        return new Parsed(request, call -> handler.apply(request, call));
     }
 }

@@ -5,18 +5,40 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /** ApiVersions: the requests and versions that the gateway supports. */
 final class ApiVersionsHandler {
 
+    private static final short FIRST_VERSION_WITH_FEATURES = 3;
+    private static final String FEATURE = "metadata.version";
+
     private ApiVersionsHandler() {}
 
     static CompletableFuture<ApiVersionsResponseData> answer(
             ApiVersionsRequestData request, Call call) {
         call.session.software = request.clientSoftwareName();
-        return CompletableFuture.completedFuture(supported());
+        ApiVersionsResponseData response = supported();
+        if (call.version() >= FIRST_VERSION_WITH_FEATURES) {
+            short level = BrokerConfigs.METADATA_LEVEL;
+            response.supportedFeatures()
+                    .add(
+                            new SupportedFeatureKey()
+                                    .setName(FEATURE)
+                                    .setMinVersion(level)
+                                    .setMaxVersion(level));
+            response.setFinalizedFeaturesEpoch(0)
+                    .finalizedFeatures()
+                    .add(
+                            new FinalizedFeatureKey()
+                                    .setName(FEATURE)
+                                    .setMinVersionLevel(level)
+                                    .setMaxVersionLevel(level));
+        }
+        return CompletableFuture.completedFuture(response);
     }
 
     /** Answers a version that is too new. The client asks again with one of the list. */

@@ -3,8 +3,10 @@ package io.taffrail.kafka.protocol;
 
 import io.netty.buffer.ByteBuf;
 import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.cluster.Topics;
 import io.taffrail.kafka.coordinator.Coordinator;
-import io.taffrail.kafka.coordinator.Gateways;
+import io.taffrail.kafka.coordinator.Peers;
+import io.taffrail.kafka.coordinator.Topology;
 import io.taffrail.kafka.group.Identity;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.kafka.server.BadClientException;
@@ -19,6 +21,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -113,9 +116,10 @@ final class Call implements Conversation.Exchange, Conversation.Response {
 
     private Function<Call, CompletableFuture<? extends ApiMessage>> readBody(
             Api<?> api, CountingReader reader) {
-        var handler = parsing(() -> api.read(reader, version));
+        Api.Parsed parsed = parsing(() -> api.read(reader, version));
         charge(reader.objectBytes());
-        return handler;
+        isSilent = parsed.request() instanceof ProduceRequestData produce && produce.acks() == 0;
+        return parsed.work();
     }
 
     private void charge(long bytes) {
@@ -144,8 +148,12 @@ final class Call implements Conversation.Exchange, Conversation.Response {
         return session.services.coordinator();
     }
 
-    Gateways gateways() {
-        return session.services.gateways();
+    Peers peers() {
+        return session.services.peers();
+    }
+
+    CompletableFuture<Topology> topology() {
+        return Topics.leaders(caller(), List.of()).thenApply(peers()::topology);
     }
 
     Memory memory() {
@@ -164,8 +172,9 @@ final class Call implements Conversation.Exchange, Conversation.Response {
         recordBytes += bytes;
     }
 
-    void sendNoResponse() {
-        isSilent = true;
+    @Override
+    public boolean isSilent() {
+        return isSilent;
     }
 
     void closeAfterResponse() {
@@ -205,6 +214,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     @Override
     public CompletableFuture<Conversation.Response> start() {
         session.requireIdentity(key);
+        session.services.metrics().onRequest(key);
         CompletableFuture<? extends ApiMessage> answered = work.apply(this);
         work = null;
         return answered.thenApply(
@@ -217,6 +227,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     @Override
     public Optional<ByteBuf> encode() {
         if (isSilent) {
+            session.services.metrics().onResponse(key, version, response);
             return Optional.empty();
         }
         ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(correlationId);
@@ -224,6 +235,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
         ObjectSerializationCache sizes = new ObjectSerializationCache();
         int size = header.size(sizes, headerVersion) + response.size(sizes, version);
         charge(size - recordBytes);
+        session.services.metrics().onResponse(key, version, response);
         ByteBuf frame = session.allocator().ioBuffer(Integer.BYTES + size).writeInt(size);
         try {
             ByteBufferAccessor target = Chunks.writerTo(frame.nioBuffer(Integer.BYTES, size));

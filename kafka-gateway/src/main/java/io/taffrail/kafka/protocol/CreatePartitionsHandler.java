@@ -3,7 +3,9 @@ package io.taffrail.kafka.protocol;
 
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CreatePartitionsRequest;
+import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.kafka.cluster.Failures;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
@@ -26,7 +28,17 @@ final class CreatePartitionsHandler {
             Call call, CreatePartitionsTopic topic, boolean validateOnly) {
         CreatePartitionsTopicResult result =
                 new CreatePartitionsTopicResult().setName(topic.name());
-        if (topic.assignments() != null && !topic.assignments().isEmpty()) {
+        List<ReplicaAssignment> assignments =
+                topic.assignments() == null
+                        ? List.of()
+                        : topic.assignments().stream()
+                                .map(
+                                        given ->
+                                                ReplicaAssignment.newBuilder()
+                                                        .addAllBrokerIds(given.brokerIds())
+                                                        .build())
+                                .toList();
+        if (!assignments.isEmpty() && !call.peers().areBrokers()) {
             return CompletableFuture.completedFuture(
                     result.setErrorCode(Errors.INVALID_REPLICA_ASSIGNMENT.code())
                             .setErrorMessage(CreateTopicsHandler.NO_ASSIGNMENTS));
@@ -37,6 +49,7 @@ final class CreatePartitionsHandler {
                         CreatePartitionsRequest.newBuilder()
                                 .setTopic(topic.name())
                                 .setPartitionCount(topic.count())
+                                .addAllAssignments(assignments)
                                 .setValidateOnly(validateOnly)
                                 .build())
                 .handle(

@@ -3,15 +3,23 @@ package io.taffrail.kafka.protocol;
 
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CreateTopicRequest;
+import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.api.v1.TopicDescription;
+import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.coordinator.Peers;
 import io.taffrail.model.RefusedException;
-import java.util.HashMap;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableReplicaAssignment;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
@@ -19,11 +27,15 @@ import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicCo
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
 import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResultCollection;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** CreateTopics: creates one topic after the other. */
 final class CreateTopicsHandler {
     static final String NO_ASSIGNMENTS =
-            "the brokers that Kafka's clients see are gateways, which hold no replicas; use taffrail reassign";
+            "the brokers that Kafka's clients see are gateways, which hold no replicas; use kafka.listen, or taffrail reassign";
+    private static final Logger LOG = LoggerFactory.getLogger(CreateTopicsHandler.class);
+    private static final int SAFE_REPLICAS = 3;
     private static final int DEFAULT = -1;
     private static final int MAX_NAME_CHARS = 190;
 
@@ -31,26 +43,67 @@ final class CreateTopicsHandler {
 
     static CompletableFuture<CreateTopicsResponseData> answer(
             CreateTopicsRequestData request, Call call) {
-        return call.each(
-                        request.topics(),
-                        topic ->
-                                create(call, topic, request.validateOnly())
-                                        .thenApply(result -> result.setName(topic.name())))
+        Map<String, List<CreatableTopic>> byName =
+                request.topics().stream()
+                        .collect(
+                                Collectors.groupingBy(
+                                        CreatableTopic::name,
+                                        LinkedHashMap::new,
+                                        Collectors.toList()));
+        return Topics.leaders(call.caller(), List.of())
+                .thenCompose(
+                        cluster ->
+                                call.each(
+                                        byName.values(),
+                                        named ->
+                                                createOnce(
+                                                        call,
+                                                        cluster,
+                                                        named,
+                                                        request.validateOnly())))
                 .thenApply(
                         results ->
                                 new CreateTopicsResponseData()
                                         .setTopics(new CreatableTopicResultCollection(results)));
     }
 
+    private static CompletableFuture<CreatableTopicResult> createOnce(
+            Call call,
+            WatchTopicsResponse cluster,
+            List<CreatableTopic> named,
+            boolean validateOnly) {
+        return (named.size() == 1
+                        ? create(call, cluster, named.get(0), validateOnly)
+                        : refusal(Errors.INVALID_REQUEST, "the request names the topic twice"))
+                .thenApply(result -> result.setName(named.get(0).name()));
+    }
+
     private static CompletableFuture<CreatableTopicResult> create(
-            Call call, CreatableTopic topic, boolean validateOnly) {
+            Call call, WatchTopicsResponse cluster, CreatableTopic topic, boolean validateOnly) {
         if (!Topic.isValid(topic.name()) || topic.name().length() > MAX_NAME_CHARS) {
             return refusal(
                     Errors.INVALID_TOPIC_EXCEPTION,
                     "a name has 1 to " + MAX_NAME_CHARS + " characters from a-z A-Z 0-9 . _ -");
         }
-        if (!topic.assignments().isEmpty()) {
+        if (!topic.assignments().isEmpty() && !call.peers().areBrokers()) {
             return refusal(Errors.INVALID_REPLICA_ASSIGNMENT, NO_ASSIGNMENTS);
+        }
+        if (!topic.assignments().isEmpty()
+                && (topic.numPartitions() != DEFAULT || topic.replicationFactor() != DEFAULT)) {
+            return refusal(
+                    Errors.INVALID_REQUEST,
+                    "set either assignments or the numbers of partitions and replicas");
+        }
+        List<ReplicaAssignment> assignments = new ArrayList<>();
+        for (int number = 0; number < topic.assignments().size(); number++) {
+            CreatableReplicaAssignment given = topic.assignments().find(number);
+            if (given == null) {
+                return refusal(
+                        Errors.INVALID_REPLICA_ASSIGNMENT,
+                        "partition " + number + " has no assignment");
+            }
+            assignments.add(
+                    ReplicaAssignment.newBuilder().addAllBrokerIds(given.brokerIds()).build());
         }
         if (topic.numPartitions() < 1 && topic.numPartitions() != DEFAULT) {
             return refusal(Errors.INVALID_PARTITIONS, "a topic needs at least one partition");
@@ -58,10 +111,10 @@ final class CreateTopicsHandler {
         if (topic.replicationFactor() < 1 && topic.replicationFactor() != DEFAULT) {
             return refusal(Errors.INVALID_REPLICATION_FACTOR, "a topic needs at least one replica");
         }
-        Map<String, String> settings = new HashMap<>();
+        ConfigChange settings = new ConfigChange(cluster);
         try {
             for (CreatableTopicConfig config : topic.configs()) {
-                TopicConfigs.put(settings, config.name(), config.value());
+                settings.set(config.name(), config.value());
             }
         } catch (RefusedException e) {
             return refusal(Errors.INVALID_CONFIG, e.failure().message());
@@ -71,17 +124,44 @@ final class CreateTopicsHandler {
                         .setTopic(topic.name())
                         .setPartitionCount(Math.max(0, topic.numPartitions()))
                         .setReplicationFactor(Math.max(0, topic.replicationFactor()))
-                        .putAllConfigs(settings)
+                        .addAllAssignments(assignments)
                         .setValidateOnly(validateOnly)
                         .build();
-        return call.caller()
-                .call(AdminServiceGrpc.getCreateTopicMethod(), wish)
-                .thenApply(created -> result(created.getTopic(), validateOnly))
+        return settings.send(
+                        values ->
+                                call.caller()
+                                        .call(
+                                                AdminServiceGrpc.getCreateTopicMethod(),
+                                                wish.toBuilder().putAllConfigs(values).build()))
+                .thenApply(
+                        created -> {
+                            warnOfFewReplicas(call.peers(), cluster, wish);
+                            return result(created.getTopic(), validateOnly);
+                        })
                 .exceptionallyCompose(
                         thrown ->
                                 refusal(
                                         KafkaErrors.ofTopic(Failures.of(thrown)),
                                         Failures.of(thrown).message()));
+    }
+
+    /**
+     * Warns because tools such as schema registries take at most as many replicas as they see
+     * brokers.
+     */
+    private static void warnOfFewReplicas(
+            Peers peers, WatchTopicsResponse cluster, CreateTopicRequest wish) {
+        int seen = peers.topology(cluster).alive().size();
+        int safe = Math.min(SAFE_REPLICAS, cluster.getBrokersCount());
+        if (!wish.getValidateOnly() && wish.getReplicationFactor() == seen && seen < safe) {
+            LOG.warn(
+                    "a Kafka client has created topic {} with a replication factor of {}, perhaps because it sees only so many brokers. The cluster has {}. Run 'taffrail topic alter {} --replication-factor {}', and set kafka.listen on all brokers",
+                    wish.getTopic(),
+                    seen,
+                    cluster.getBrokersCount(),
+                    wish.getTopic(),
+                    safe);
+        }
     }
 
     private static CreatableTopicResult result(TopicDescription topic, boolean validateOnly) {

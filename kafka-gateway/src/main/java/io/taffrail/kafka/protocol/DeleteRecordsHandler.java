@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.Topics;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.config.TopicSetting;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
@@ -26,6 +33,31 @@ final class DeleteRecordsHandler {
 
     static CompletableFuture<DeleteRecordsResponseData> answer(
             DeleteRecordsRequestData request, Call call) {
+        Set<String> compacted = new HashSet<>();
+        return call.each(
+                        request.topics(),
+                        topic ->
+                                isOnlyCompacted(call, topic.name())
+                                        .thenApply(is -> is && compacted.add(topic.name())))
+                .thenCompose(checked -> delete(request, call, compacted));
+    }
+
+    /** Leaves a refusal of the topic to the deletion, which names its error. */
+    private static CompletableFuture<Boolean> isOnlyCompacted(Call call, String topic) {
+        return Topics.describe(call.caller(), topic)
+                .thenApply(
+                        found ->
+                                !TopicConfigs.valueOf(found, TopicSetting.CLEANUP_POLICY.key())
+                                        .contains("delete"))
+                .exceptionallyCompose(
+                        thrown ->
+                                Failures.passes(Failures.of(thrown))
+                                        ? failedFuture(thrown)
+                                        : completedFuture(false));
+    }
+
+    private static CompletableFuture<DeleteRecordsResponseData> delete(
+            DeleteRecordsRequestData request, Call call, Set<String> compacted) {
         DeleteRecordsResponseData response = new DeleteRecordsResponseData();
         DeleteRecordsRequest.Builder wish = DeleteRecordsRequest.newBuilder();
         List<DeleteRecordsPartitionResult> pending = new ArrayList<>();
@@ -38,6 +70,10 @@ final class DeleteRecordsHandler {
                                 .setPartitionIndex(each.partitionIndex())
                                 .setLowWatermark(-1);
                 answers.partitions().add(answer);
+                if (compacted.contains(topic.name())) {
+                    answer.setErrorCode(Errors.POLICY_VIOLATION.code());
+                    continue;
+                }
                 if (each.offset() < HIGH_WATERMARK) {
                     answer.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
                     continue;
@@ -70,7 +106,7 @@ final class DeleteRecordsHandler {
                                                     : Failures.of(thrown);
                                     pending.get(i)
                                             .setErrorCode(
-                                                    (KafkaErrors.passes(failure)
+                                                    (Failures.passes(failure)
                                                                     ? KafkaErrors.ofPartition(
                                                                             failure)
                                                                     : KafkaErrors.ofTopic(failure))

@@ -2,6 +2,7 @@
 package io.taffrail.kafka.protocol;
 
 import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.coordinator.Topology;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -9,7 +10,7 @@ import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
 import org.apache.kafka.common.protocol.Errors;
 
-/** DescribeCluster: the cluster's id, and the gateways as its brokers. */
+/** DescribeCluster: the cluster's id, and its brokers as Metadata names them. */
 final class DescribeClusterHandler {
 
     private DescribeClusterHandler() {}
@@ -22,20 +23,24 @@ final class DescribeClusterHandler {
                     response.setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
                             .setErrorMessage("Taffrail's Kafka gateway has no controllers"));
         }
-        call.gateways()
-                .alive()
-                .forEach(
-                        node ->
-                                response.brokers()
-                                        .add(
-                                                new DescribeClusterBroker()
-                                                        .setBrokerId(node.id())
-                                                        .setHost(node.address().host())
-                                                        .setPort(node.address().port())));
         return Topics.leaders(call.caller(), List.of())
                 .thenApply(
                         state ->
-                                response.setClusterId(state.getClusterId())
-                                        .setControllerId(call.gateways().self().id()));
+                                describe(call.peers().topology(state))
+                                        .setClusterId(state.getClusterId()));
+    }
+
+    private static DescribeClusterResponseData describe(Topology topology) {
+        DescribeClusterResponseData response = new DescribeClusterResponseData();
+        for (Topology.Node node : topology.alive()) {
+            response.brokers()
+                    .add(
+                            new DescribeClusterBroker()
+                                    .setBrokerId(node.id())
+                                    .setHost(node.address().host())
+                                    .setPort(node.address().port())
+                                    .setRack(node.rack()));
+        }
+        return response.setControllerId(topology.controller().id());
     }
 }

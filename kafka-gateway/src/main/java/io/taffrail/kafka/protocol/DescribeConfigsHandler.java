@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
-import io.taffrail.api.v1.DescribeTopicRequest;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Topics;
 import java.util.List;
@@ -14,7 +15,7 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 
-/** DescribeConfigs: the settings of topics. A gateway, which clients see as a broker, has none. */
+/** DescribeConfigs: the settings of topics and brokers. */
 final class DescribeConfigsHandler {
 
     private DescribeConfigsHandler() {}
@@ -34,47 +35,44 @@ final class DescribeConfigsHandler {
                         .setResourceType(resource.resourceType())
                         .setResourceName(resource.resourceName())
                         .setErrorMessage(null);
-        if (resource.resourceType() != ConfigResource.Type.TOPIC.id()) {
-            return CompletableFuture.completedFuture(result);
-        }
         List<String> names = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
-        return Topics.describe(
-                        call.caller(),
-                        DescribeTopicRequest.newBuilder().setTopic(resource.resourceName()))
-                .handle(
-                        (topic, thrown) ->
-                                thrown != null
-                                        ? result.setErrorCode(
-                                                        KafkaErrors.ofTopic(Failures.of(thrown))
-                                                                .code())
-                                                .setErrorMessage(Failures.of(thrown).message())
-                                        : result.setConfigs(
-                                                TopicConfigs.show(topic).stream()
-                                                        .filter(
-                                                                each ->
-                                                                        names.isEmpty()
-                                                                                || names.contains(
-                                                                                        each
-                                                                                                .name()))
-                                                        .map(
-                                                                each ->
-                                                                        new DescribeConfigsResourceResult()
-                                                                                .setName(
-                                                                                        each.name())
-                                                                                .setValue(
-                                                                                        each
-                                                                                                .value())
-                                                                                .setReadOnly(
-                                                                                        each
-                                                                                                .readOnly())
-                                                                                .setConfigSource(
-                                                                                        each
-                                                                                                .source())
-                                                                                .setDocumentation(
-                                                                                        documented
-                                                                                                ? each
-                                                                                                        .documentation()
-                                                                                                : null))
-                                                        .toList()));
+        return settings(call, resource)
+                .thenApply(
+                        all ->
+                                all.stream()
+                                        .filter(
+                                                each ->
+                                                        names.isEmpty()
+                                                                || names.contains(each.name())))
+                .thenApply(
+                        named ->
+                                result.setConfigs(
+                                        named.map(each -> entry(each, documented)).toList()))
+                .exceptionally(
+                        thrown ->
+                                result.setErrorCode(KafkaErrors.ofTopic(Failures.of(thrown)).code())
+                                        .setErrorMessage(Failures.of(thrown).message()));
+    }
+
+    private static CompletableFuture<List<TopicConfigs.Shown>> settings(
+            Call call, DescribeConfigsResource resource) {
+        String name = resource.resourceName();
+        if (resource.resourceType() == ConfigResource.Type.TOPIC.id()) {
+            return Topics.describe(call.caller(), name).thenApply(TopicConfigs::show);
+        }
+        // An empty name means the defaults that were changed while the brokers ran.
+        return resource.resourceType() == ConfigResource.Type.BROKER.id() && !name.isEmpty()
+                ? BrokerConfigs.describe(call, name)
+                : completedFuture(List.of());
+    }
+
+    private static DescribeConfigsResourceResult entry(
+            TopicConfigs.Shown setting, boolean documented) {
+        return new DescribeConfigsResourceResult()
+                .setName(setting.name())
+                .setValue(setting.value())
+                .setReadOnly(setting.readOnly())
+                .setConfigSource(setting.source())
+                .setDocumentation(documented ? setting.documentation() : null);
     }
 }

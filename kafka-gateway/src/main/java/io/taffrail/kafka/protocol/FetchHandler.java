@@ -2,6 +2,7 @@
 package io.taffrail.kafka.protocol;
 
 import com.google.common.util.concurrent.RateLimiter;
+import io.taffrail.api.v1.Isolation;
 import io.taffrail.kafka.cluster.Partition;
 import io.taffrail.kafka.cluster.ReadSlot;
 import io.taffrail.kafka.cluster.Reads;
@@ -11,6 +12,7 @@ import io.taffrail.model.PlainText;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -43,6 +45,12 @@ final class FetchHandler {
 
     private static final short FIRST_VERSION_WITH_ZSTD = 10;
 
+    /**
+     * Older clients wait at a gap. kafka-go and kafka-python 2.0 take a marker for a record, and
+     * kafka-go returns to offset 1 after an empty batch.
+     */
+    private static final short FIRST_VERSION_THAT_SKIPS_GAPS = 11;
+
     private final FetchRequestData request;
     private final Call call;
     private final Reads reads;
@@ -50,8 +58,10 @@ final class FetchHandler {
     private final CompletableFuture<FetchResponseData> answer = new CompletableFuture<>();
     private List<ReadSlot> slots = List.of();
     private Future<?> timer; // null until the request waits
+    private boolean endsAreConfirmed;
     private boolean waitIsOver;
     private boolean checkIsDue;
+    private long sentBytes;
 
     private FetchHandler(FetchRequestData request, Call call) {
         this.request = request;
@@ -68,7 +78,8 @@ final class FetchHandler {
                                 each.fetchOffset(),
                                 each.currentLeaderEpoch(),
                                 each.partitionMaxBytes(),
-                                IsolationLevels.of(request.isolationLevel())));
+                                IsolationLevels.of(request.isolationLevel()),
+                                call.version() >= FIRST_VERSION_WITH_ZSTD));
             }
         }
         this.wishes = List.copyOf(byPartition.values());
@@ -83,7 +94,7 @@ final class FetchHandler {
     }
 
     private CompletableFuture<FetchResponseData> begin() {
-        slots = reads.begin(wishes, call.version() >= FIRST_VERSION_WITH_ZSTD, this::changed);
+        slots = reads.begin(wishes, this::changed);
         timer =
                 call.session
                         .thread()
@@ -91,6 +102,13 @@ final class FetchHandler {
                                 this::endWait,
                                 Math.min(request.maxWaitMs(), LONGEST_WAIT_MS),
                                 TimeUnit.MILLISECONDS);
+        var unused =
+                reads.confirmEnds()
+                        .thenRun(
+                                () -> {
+                                    endsAreConfirmed = true;
+                                    check();
+                                });
         check();
         return answer;
     }
@@ -111,6 +129,13 @@ final class FetchHandler {
 
     private void check() {
         checkIsDue = false;
+        if (answer.isDone() || call.isAbandoned()) {
+            return;
+        }
+        reads.readOn();
+        if (!endsAreConfirmed) {
+            return;
+        }
         long bytes = slots.stream().mapToLong(ReadSlot::bufferedBytes).sum();
         boolean isEnough =
                 bytes > 0
@@ -133,6 +158,7 @@ final class FetchHandler {
                                                                                         .OFFSET_OUT_OF_RANGE)
                                                         .isPresent());
         if (isEnough
+                || slots.stream().anyMatch(slot -> gapToSend(slot).isPresent())
                 || hasFailed
                 || ((waitIsOver || request.minBytes() <= 0)
                         && slots.stream().allMatch(ReadSlot::isSettled))) {
@@ -148,6 +174,18 @@ final class FetchHandler {
         return known >= 0 && known < slots.get(index).leaderEpoch().orElse(known);
     }
 
+    /**
+     * Repeats a gap only after the wait, because KafkaJS does not pass an empty batch, and asks
+     * again at once.
+     */
+    private Optional<ReadSlot.Gap> gapToSend(ReadSlot slot) {
+        return slot.gap()
+                .filter(
+                        gap ->
+                                call.version() >= FIRST_VERSION_THAT_SKIPS_GAPS
+                                        && (gap.isNew() || waitIsOver || request.minBytes() <= 0));
+    }
+
     private void respond() {
         if (answer.isDone() || call.isAbandoned()) {
             return;
@@ -155,22 +193,21 @@ final class FetchHandler {
         timer.cancel(false);
         FetchResponseData response = new FetchResponseData();
         List<FetchableTopicResponse> topics = response.responses();
-        long sentBytes = 0;
+
         for (int i = 0; i < slots.size(); i++) {
             String topic = wishes.get(i).partition().topic();
             if (topics.isEmpty() || !topics.get(topics.size() - 1).topic().equals(topic)) {
                 topics.add(new FetchableTopicResponse().setTopic(topic));
             }
-            PartitionData data = partition(i, sentBytes);
-            topics.get(topics.size() - 1).partitions().add(data);
-            sentBytes += data.records().sizeInBytes();
+
+            topics.get(topics.size() - 1).partitions().add(partition(i));
         }
-        call.holdRecords(sentBytes);
+
         reads.finish();
         answer.complete(response);
     }
 
-    private PartitionData partition(int index, long sentBytes) {
+    private PartitionData partition(int index) {
         ReadSlot slot = slots.get(index);
         Reads.Wish wish = wishes.get(index);
         PartitionData data =
@@ -179,6 +216,10 @@ final class FetchHandler {
                         .setHighWatermark(slot.highWatermark())
                         .setLastStableOffset(slot.stableOffset())
                         .setLogStartOffset(slot.logStartOffset())
+                        .setAbortedTransactions(
+                                wish.isolation() == Isolation.ISOLATION_READ_COMMITTED
+                                        ? List.of()
+                                        : null)
                         .setRecords(Chunks.NONE);
         if (isFenced(index) || slot.failure().isPresent()) {
             Errors error =
@@ -188,19 +229,27 @@ final class FetchHandler {
             reads.drop(slot);
             return data.setErrorCode(error.code());
         }
+        Optional<ReadSlot.Gap> gap = gapToSend(slot);
+        if (gap.isPresent()) {
+            slot.onGapSent();
+            return data.setRecords(new Chunks(List.of(OutgoingRecords.of(gap.get()))));
+        }
         // The first records may exceed the limit, or a large batch would stop the client.
         long maxBytes =
                 Math.min(
                         wish.maxBytes(),
                         Math.min(request.maxBytes(), MAX_RESPONSE_BYTES) - sentBytes);
-        return data.setRecords(new Chunks(reads.take(slot, maxBytes, sentBytes == 0)));
+        Chunks records = new Chunks(reads.take(slot, maxBytes, sentBytes == 0));
+        call.holdRecords(records.sizeInBytes());
+        sentBytes += records.sizeInBytes();
+        return data.setRecords(records);
     }
 
     private static Errors errorOf(Reads.Wish wish, LogFailure failure) {
         if (failure.error() == LogError.BATCH_TOO_LARGE
                 && LOG_LINES.tryAcquire()) { // the response has no room for a message
             LOG.warn(
-                    "a consumer cannot read partition {} of {}: {}. The gateway needs a heap of 32 times the largest batch",
+                    "a consumer cannot read partition {} of {}: {}. The gateway needs a heap of 32 times the largest batch, and a node with kafka.listen 128 times",
                     wish.partition().number(),
                     PlainText.line(wish.partition().topic()),
                     failure.message());

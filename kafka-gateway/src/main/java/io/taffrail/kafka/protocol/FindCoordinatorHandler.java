@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Groups;
-import io.taffrail.kafka.coordinator.Gateways;
 import io.taffrail.model.LogFailure;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -41,7 +41,7 @@ final class FindCoordinatorHandler {
         if (keyType != GROUP) {
             // Other clients retry all errors but this one. The Java client would hide its message.
             Errors error =
-                    call.session.software.equals("apache-kafka-java")
+                    call.session.isJava()
                             ? Errors.INVALID_REQUEST
                             : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             return CompletableFuture.completedFuture(
@@ -49,27 +49,27 @@ final class FindCoordinatorHandler {
                             .setErrorMessage(InitProducerIdHandler.NO_TRANSACTIONS));
         }
         return Groups.describe(call.caller(), key)
+                .thenApply(
+                        found ->
+                                found.isPresent()
+                                        ? found.get().getGroup()
+                                        : GroupSummary.newBuilder().setGroupId(key).build())
+                .thenCompose(
+                        group ->
+                                call.topology()
+                                        .thenApply(topology -> topology.coordinatorOf(group)))
                 .handle(
-                        (group, thrown) -> {
+                        (node, thrown) -> {
                             if (thrown != null) {
                                 LogFailure failure = Failures.of(thrown);
                                 return answer.setErrorCode(
-                                                (KafkaErrors.passes(failure)
+                                                (Failures.passes(failure)
                                                                 ? Errors.COORDINATOR_NOT_AVAILABLE
                                                                 : KafkaErrors.ofGroup(failure))
                                                         .code())
                                         .setErrorMessage(failure.message());
                             }
-                            // Only a known gateway, because any reader of the group can name a
-                            // holder, and clients send their tokens there.
-                            Gateways.Node node =
-                                    group.flatMap(
-                                                    found ->
-                                                            call.gateways()
-                                                                    .at(
-                                                                            found.getGroup()
-                                                                                    .getLeaseHolder()))
-                                            .orElseGet(() -> call.gateways().choose(key, 0));
+
                             return answer.setNodeId(node.id())
                                     .setHost(node.address().host())
                                     .setPort(node.address().port());

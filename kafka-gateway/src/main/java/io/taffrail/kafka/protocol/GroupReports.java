@@ -8,10 +8,15 @@ import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.OwnedPartitions;
 import io.taffrail.kafka.group.ClassicGroup;
 import io.taffrail.kafka.group.GroupView;
+import io.taffrail.kafka.group.MemberView;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.ConsumerProtocolAssignment;
+import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 
 /** Translator of the state of groups between the tools of Kafka and those of the cluster. */
 public final class GroupReports {
@@ -69,6 +74,30 @@ public final class GroupReports {
         } catch (RuntimeException e) { // none yet, or one that only its members understand
             return List.of();
         }
+    }
+
+    /** Returns the topics that the members subscribe to, or empty if only they understand that. */
+    static Optional<Set<String>> subscriptions(GroupView group) {
+        Set<String> topics = new HashSet<>();
+        for (MemberView member : group.members()) {
+            if (!group.protocolType().equals(ConsumerProtocol.PROTOCOL_TYPE)) {
+                return Optional.empty();
+            }
+            try {
+                CountingReader reader =
+                        new CountingReader(
+                                member.terms()
+                                        .protocols()
+                                        .get(0)
+                                        .metadata()
+                                        .asReadOnlyByteBuffer());
+                reader.readShort();
+                topics.addAll(new ConsumerProtocolSubscription(reader, (short) 0).topics());
+            } catch (RuntimeException e) {
+                return Optional.empty();
+            }
+        }
+        return Optional.of(topics);
     }
 
     static String state(ClassicGroup.State state) {

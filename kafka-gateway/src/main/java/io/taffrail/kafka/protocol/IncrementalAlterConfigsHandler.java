@@ -1,26 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
-import io.taffrail.api.v1.AdminServiceGrpc;
-import io.taffrail.api.v1.AlterTopicConfigRequest;
-import io.taffrail.api.v1.DescribeTopicRequest;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
+import com.google.common.base.Splitter;
+import io.taffrail.api.v1.TopicDescription;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import java.util.HashMap;
-import java.util.Map;
+import io.taffrail.model.config.TopicSetting;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
+import org.apache.kafka.common.protocol.Errors;
 
-/** IncrementalAlterConfigs: sets and removes settings of topics. */
+/** IncrementalAlterConfigs: changes single settings of topics. */
 final class IncrementalAlterConfigsHandler {
     private static final byte SET = 0;
     private static final byte DELETE = 1;
+    private static final byte APPEND = 2;
+    private static final byte SUBTRACT = 3;
 
     private IncrementalAlterConfigsHandler() {}
 
@@ -28,67 +29,58 @@ final class IncrementalAlterConfigsHandler {
             IncrementalAlterConfigsRequestData request, Call call) {
         return call.each(
                         request.resources(),
-                        resource -> {
-                            AlterConfigsResourceResponse result =
-                                    new AlterConfigsResourceResponse()
-                                            .setResourceType(resource.resourceType())
-                                            .setResourceName(resource.resourceName())
-                                            .setErrorMessage(null);
-                            return alter(call, resource, request.validateOnly())
-                                    .handle(
-                                            (altered, thrown) ->
-                                                    thrown == null
-                                                            ? result
-                                                            : result.setErrorCode(
-                                                                            KafkaErrors.ofTopic(
-                                                                                            Failures
-                                                                                                    .of(
-                                                                                                            thrown))
-                                                                                    .code())
-                                                                    .setErrorMessage(
-                                                                            Failures.of(thrown)
-                                                                                    .message()));
-                        })
+                        resource -> alter(call, resource, request.validateOnly()))
                 .thenApply(new IncrementalAlterConfigsResponseData()::setResponses);
     }
 
-    private static CompletableFuture<?> alter(
+    private static CompletableFuture<AlterConfigsResourceResponse> alter(
             Call call, AlterConfigsResource resource, boolean validateOnly) {
-        try {
-            AlterTopicConfigRequest.Builder change = translate(resource);
-            if (change.getConfigsCount() + change.getUnsetConfigsCount() == 0) {
-                return Topics.describe(
-                        call.caller(),
-                        DescribeTopicRequest.newBuilder().setTopic(resource.resourceName()));
+        AlterConfigsResourceResponse result =
+                new AlterConfigsResourceResponse()
+                        .setResourceType(resource.resourceType())
+                        .setResourceName(resource.resourceName());
+        return ConfigChange.alter(
+                        call,
+                        resource.resourceType(),
+                        resource.resourceName(),
+                        validateOnly,
+                        (change, before) -> edit(change, before, resource))
+                .thenApply(
+                        failure ->
+                                result.setErrorCode(
+                                                failure.map(KafkaErrors::ofTopic)
+                                                        .orElse(Errors.NONE)
+                                                        .code())
+                                        .setErrorMessage(
+                                                failure.map(LogFailure::message).orElse(null)));
+    }
+
+    private static void edit(
+            ConfigChange change, TopicDescription before, AlterConfigsResource resource)
+            throws RefusedException {
+        for (AlterableConfig config : resource.configs()) {
+            switch (config.configOperation()) {
+                case SET -> change.set(config.name(), config.value());
+                case DELETE -> change.remove(config.name());
+                case APPEND, SUBTRACT -> change.set(config.name(), policies(before, config));
+                default ->
+                        throw TopicConfigs.refused(
+                                "there is no operation " + config.configOperation());
             }
-            return call.caller()
-                    .call(
-                            AdminServiceGrpc.getAlterTopicConfigMethod(),
-                            change.setValidateOnly(validateOnly).build());
-        } catch (RefusedException e) {
-            return CompletableFuture.failedFuture(e);
         }
     }
 
-    private static AlterTopicConfigRequest.Builder translate(AlterConfigsResource resource)
+    private static String policies(TopicDescription before, AlterableConfig config)
             throws RefusedException {
-        if (resource.resourceType() != ConfigResource.Type.TOPIC.id()) {
+        if (!config.name().equals(TopicSetting.CLEANUP_POLICY.key()) || config.value() == null) {
             throw TopicConfigs.refused(
-                    "Taffrail's Kafka gateway changes only the settings of topics");
+                    "only values of cleanup.policy can be appended or subtracted");
         }
-        AlterTopicConfigRequest.Builder change =
-                AlterTopicConfigRequest.newBuilder().setTopic(resource.resourceName());
-        Map<String, String> settings = new HashMap<>();
-        for (AlterableConfig config : resource.configs()) {
-            switch (config.configOperation()) {
-                case SET -> TopicConfigs.put(settings, config.name(), config.value());
-                case DELETE ->
-                        TopicConfigs.nameOf(config.name()).ifPresent(change::addUnsetConfigs);
-                default ->
-                        throw TopicConfigs.refused(
-                                "Taffrail's Kafka gateway cannot append to a setting or subtract from it; set the whole value");
-            }
-        }
-        return change.putAllConfigs(settings);
+        Splitter items = Splitter.on(',').trimResults();
+        Set<String> policies =
+                new LinkedHashSet<>(items.splitToList(TopicConfigs.valueOf(before, config.name())));
+        items.split(config.value())
+                .forEach(config.configOperation() == APPEND ? policies::add : policies::remove);
+        return String.join(",", policies);
     }
 }

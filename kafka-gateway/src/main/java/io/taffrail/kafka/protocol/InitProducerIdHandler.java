@@ -27,7 +27,7 @@ final class InitProducerIdHandler {
                     response.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code()));
         }
         return call.caller()
-                .call(
+                .callPatiently(
                         LogServiceGrpc.getInitProducerMethod(),
                         InitProducerRequest.getDefaultInstance())
                 .handle(

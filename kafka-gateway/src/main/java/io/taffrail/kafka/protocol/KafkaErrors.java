@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.group.Verdict;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -21,20 +23,27 @@ final class KafkaErrors {
         return switch (failure.error()) {
             case UNKNOWN_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
             case ACCESS_DENIED -> Errors.TOPIC_AUTHORIZATION_FAILED;
-            case BAD_CREDENTIALS -> Errors.SASL_AUTHENTICATION_FAILED;
+            // The token has expired during the request. The client repeats it with a new one.
+            case BAD_CREDENTIALS -> Errors.NOT_LEADER_OR_FOLLOWER;
             case NOT_ENOUGH_REPLICAS -> Errors.NOT_ENOUGH_REPLICAS;
             case NOT_COMMITTED_IN_TIME -> Errors.REQUEST_TIMED_OUT;
             case OFFSET_OUT_OF_RANGE, LOG_TRUNCATED -> Errors.OFFSET_OUT_OF_RANGE;
-            case OUT_OF_ORDER_SEQUENCE -> Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
-            case SEQUENCE_ALREADY_USED -> Errors.DUPLICATE_SEQUENCE_NUMBER;
+            // Not DUPLICATE_SEQUENCE_NUMBER, which clients take for a success.
+            case OUT_OF_ORDER_SEQUENCE, SEQUENCE_ALREADY_USED ->
+                    Errors.OUT_OF_ORDER_SEQUENCE_NUMBER;
+
             case UNKNOWN_PRODUCER -> Errors.UNKNOWN_PRODUCER_ID;
             case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
             case BATCH_TOO_LARGE, REQUEST_TOO_LARGE -> Errors.MESSAGE_TOO_LARGE;
             case INVALID_BATCH, UNSUPPORTED_FORMAT, INVALID_ARGUMENT, FEATURE_LEVEL_TOO_LOW ->
-                    Errors.INVALID_RECORD;
+                    failure.field().orElse("").endsWith("max_timestamp_ms")
+                            ? Errors.INVALID_TIMESTAMP
+                            : Errors.INVALID_RECORD;
             case DISK_FULL, CORRUPT_LOG, READ_FAILED -> Errors.KAFKA_STORAGE_ERROR;
             default ->
-                    passes(failure) ? Errors.NOT_LEADER_OR_FOLLOWER : Errors.UNKNOWN_SERVER_ERROR;
+                    Failures.passes(failure)
+                            ? Errors.NOT_LEADER_OR_FOLLOWER
+                            : Errors.UNKNOWN_SERVER_ERROR;
         };
     }
 
@@ -53,6 +62,7 @@ final class KafkaErrors {
                     failure.metadata().getOrDefault("permission", "").contains(" topic")
                             ? Errors.TOPIC_AUTHORIZATION_FAILED
                             : Errors.GROUP_AUTHORIZATION_FAILED;
+            case BAD_CREDENTIALS -> Errors.COORDINATOR_NOT_AVAILABLE;
             case MEMBER_EXISTS, GRANT_LOST -> Errors.NOT_COORDINATOR;
             case WRONG_GROUP_KIND -> Errors.INCONSISTENT_GROUP_PROTOCOL;
             case GROUP_NOT_EMPTY -> Errors.NON_EMPTY_GROUP;
@@ -60,44 +70,34 @@ final class KafkaErrors {
             case INVALID_ARGUMENT -> Errors.INVALID_GROUP_ID;
             case FEATURE_LEVEL_TOO_LOW, NODE_TOO_OLD -> Errors.UNSUPPORTED_VERSION;
             // Clients retry this one at the same coordinator, and keep their partitions.
-            default -> passes(failure) ? Errors.COORDINATOR_LOAD_IN_PROGRESS : ofPartition(failure);
+            default ->
+                    Failures.passes(failure)
+                            ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                            : ofPartition(failure);
         };
     }
 
     /** Returns the error of a request that describes or changes a topic. */
     static Errors ofTopic(LogFailure failure) {
         return switch (failure.error()) {
+            case BAD_CREDENTIALS -> Errors.SASL_AUTHENTICATION_FAILED;
             case TOPIC_EXISTS -> Errors.TOPIC_ALREADY_EXISTS;
             case TOO_MANY_REPLICAS, CHANGE_TOO_LARGE -> Errors.POLICY_VIOLATION;
             case INVALID_CONFIG, INVALID_ARGUMENT, FEATURE_LEVEL_TOO_LOW ->
-                    switch (failure.field().orElse("")) {
+                    switch (failure.field().orElse("").replaceFirst("\\[.*", "")) {
+                        case "assignments" -> Errors.INVALID_REPLICA_ASSIGNMENT;
                         case "topic" -> Errors.INVALID_TOPIC_EXCEPTION;
                         case "partition_count" -> Errors.INVALID_PARTITIONS;
                         case "replication_factor" -> Errors.INVALID_REPLICATION_FACTOR;
                         default -> Errors.INVALID_CONFIG;
                     };
-            default -> passes(failure) ? Errors.REQUEST_TIMED_OUT : ofPartition(failure);
+            default -> Failures.passes(failure) ? Errors.REQUEST_TIMED_OUT : ofPartition(failure);
         };
     }
 
-    /** Returns whether the same request may succeed later. */
-    static boolean passes(LogFailure failure) {
-        return switch (failure.error()) {
-            case NOT_LEADER,
-                    LEADER_UNKNOWN,
-                    SHUTTING_DOWN,
-                    RECONNECT,
-                    NOT_CONTROLLER,
-                    NOT_ENOUGH_REPLICAS,
-                    NOT_COMMITTED_IN_TIME,
-                    STALE_EPOCH,
-                    DISK_FULL,
-                    QUOTA_EXCEEDED,
-                    OVERLOADED,
-                    CORRUPT_LOG,
-                    READ_FAILED ->
-                    true;
-            default -> false;
-        };
+    static Errors ofCluster(LogFailure failure) {
+        return failure.error() == LogError.ACCESS_DENIED
+                ? Errors.CLUSTER_AUTHORIZATION_FAILED
+                : ofTopic(failure);
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import io.taffrail.kafka.group.Verdict;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
@@ -39,24 +39,26 @@ final class LeaveGroupHandler {
                                                         member.memberId(),
                                                         member.groupInstanceId()))
                                 .toList())
-                .thenApply(
-                        verdicts ->
-                                response.setMembers(
-                                        IntStream.range(0, members.size())
-                                                .mapToObj(
-                                                        i ->
-                                                                new MemberResponse()
-                                                                        .setMemberId(
-                                                                                members.get(i)
-                                                                                        .memberId())
-                                                                        .setGroupInstanceId(
-                                                                                members.get(i)
-                                                                                        .groupInstanceId())
-                                                                        .setErrorCode(
-                                                                                KafkaErrors.code(
-                                                                                        verdicts
-                                                                                                .get(
-                                                                                                        i))))
-                                                .toList()));
+                .thenApply(verdicts -> response(members, verdicts));
+    }
+
+    private static LeaveGroupResponseData response(
+            List<MemberIdentity> members, List<Verdict> verdicts) {
+        LeaveGroupResponseData response = new LeaveGroupResponseData();
+        for (int i = 0; i < members.size(); i++) {
+            short code = KafkaErrors.code(verdicts.get(i));
+            switch (verdicts.get(i)) {
+                case NONE, UNKNOWN_MEMBER_ID, FENCED_INSTANCE_ID ->
+                        response.members()
+                                .add(
+                                        new MemberResponse()
+                                                .setMemberId(members.get(i).memberId())
+                                                .setGroupInstanceId(
+                                                        members.get(i).groupInstanceId())
+                                                .setErrorCode(code));
+                default -> response.setErrorCode(code);
+            }
+        }
+        return response;
     }
 }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Groups;
+import io.taffrail.kafka.coordinator.Topology;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ListGroupsRequestData;
@@ -10,53 +12,41 @@ import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 
 /**
- * ListGroups: the cluster's groups. Clients ask every broker and merge the lists, so each gateway
- * names all of them.
+ * ListGroups: the groups that this broker coordinates. Clients ask every broker, and exporters fail
+ * if they get a group twice.
  */
 final class ListGroupsHandler {
-
     private ListGroupsHandler() {}
 
     static CompletableFuture<ListGroupsResponseData> answer(
             ListGroupsRequestData request, Call call) {
         ListGroupsResponseData response = new ListGroupsResponseData();
         return Groups.list(call.caller())
-                .handle(
-                        (groups, thrown) ->
-                                thrown != null
-                                        ? response.setErrorCode(
-                                                KafkaErrors.ofGroup(Failures.of(thrown)).code())
-                                        : response.setGroups(
-                                                groups.stream()
-                                                        .map(
-                                                                group ->
-                                                                        new ListedGroup()
-                                                                                .setGroupId(
-                                                                                        group
-                                                                                                .getGroupId())
-                                                                                .setProtocolType(
-                                                                                        GroupReports
-                                                                                                .protocolType(
-                                                                                                        group))
-                                                                                .setGroupState(
-                                                                                        GroupReports
-                                                                                                .state(
-                                                                                                        group))
-                                                                                .setGroupType(
-                                                                                        "classic"))
-                                                        .filter(
-                                                                group ->
-                                                                        passes(
-                                                                                        request
-                                                                                                .statesFilter(),
-                                                                                        group
-                                                                                                .groupState())
-                                                                                && passes(
-                                                                                        request
-                                                                                                .typesFilter(),
-                                                                                        group
-                                                                                                .groupType()))
-                                                        .toList()));
+                .thenCombine(
+                        call.topology(),
+                        (groups, topology) -> response.setGroups(list(request, groups, topology)))
+                .exceptionally(
+                        thrown ->
+                                response.setErrorCode(
+                                        KafkaErrors.ofGroup(Failures.of(thrown)).code()));
+    }
+
+    private static List<ListedGroup> list(
+            ListGroupsRequestData request, List<GroupSummary> groups, Topology topology) {
+        return groups.stream()
+                .filter(group -> topology.coordinatorOf(group).id() == topology.self().id())
+                .map(ListGroupsHandler::listed)
+                .filter(group -> passes(request.statesFilter(), group.groupState()))
+                .filter(group -> passes(request.typesFilter(), group.groupType()))
+                .toList();
+    }
+
+    private static ListedGroup listed(GroupSummary group) {
+        return new ListedGroup()
+                .setGroupId(group.getGroupId())
+                .setProtocolType(GroupReports.protocolType(group))
+                .setGroupState(GroupReports.state(group))
+                .setGroupType("classic");
     }
 
     private static boolean passes(List<String> filter, String value) {

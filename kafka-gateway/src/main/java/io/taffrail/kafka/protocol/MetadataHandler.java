@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.PartitionLeader;
@@ -8,10 +9,10 @@ import io.taffrail.api.v1.TopicLeaders;
 import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.coordinator.Gateways;
+import io.taffrail.kafka.coordinator.Peers;
+import io.taffrail.kafka.coordinator.Topology;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,13 +26,18 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBrok
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Metadata: the gateways as brokers, and one of them as the leader and only replica of each
- * partition.
+ * Metadata: brokers, topics and leaders. A gateway outside of the nodes shows gateways as brokers,
+ * and one as the only replica of each partition.
  */
 final class MetadataHandler {
     private static final short FIRST_VERSION_WITH_NULL_NAMES = 12;
+
+    private static final Logger LOG = LoggerFactory.getLogger(MetadataHandler.class);
+    private static final RateLimiter HINTS = RateLimiter.create(1.0 / 600);
 
     private MetadataHandler() {}
 
@@ -82,75 +88,112 @@ final class MetadataHandler {
                                         : CompletableFuture.completedFuture(response))
                 .thenApply(
                         response -> {
+                            if (request.allowAutoTopicCreation() && !creates) {
+                                hintAtCreation(response, call);
+                            }
                             response.topics().addAll(refused);
                             return response;
                         });
     }
 
+    private static void hintAtCreation(MetadataResponseData response, Call call) {
+        for (MetadataResponseTopic topic : response.topics()) {
+            if (topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
+                    && HINTS.tryAcquire()) {
+                LOG.warn(
+                        "a Kafka client asks for topic {}, which does not exist. Create it, or set {}",
+                        topic.name(),
+                        call.peers().areBrokers()
+                                ? "kafka.auto.create.topics=true"
+                                : "--auto-create-topics");
+            }
+        }
+    }
+
     private static CompletableFuture<MetadataResponseData> describe(Call call, List<String> names) {
         return Topics.leaders(call.caller(), names)
-                .thenApply(state -> response(names, state, call.gateways()));
+                .thenApply(state -> response(names, state, call.peers()));
     }
 
     private static MetadataResponseData response(
-            List<String> names, WatchTopicsResponse state, Gateways gateways) {
+            List<String> names, WatchTopicsResponse state, Peers peers) {
+        Topology topology = peers.topology(state);
         MetadataResponseData response =
                 new MetadataResponseData()
                         .setClusterId(state.getClusterId())
-                        .setControllerId(gateways.self().id());
+                        .setControllerId(topology.controller().id());
         Map<String, TopicLeaders> found = new HashMap<>();
         state.getTopicsList().forEach(topic -> found.put(topic.getTopic(), topic));
         Set<String> denied = Set.copyOf(state.getDeniedTopicsList());
-        Set<Gateways.Node> brokers = new LinkedHashSet<>(gateways.alive());
+
         for (String name : names) {
             if (found.containsKey(name)) {
-                response.topics().add(topic(found.get(name), gateways, brokers));
+                response.topics().add(topic(found.get(name), topology, peers.areBrokers()));
             } else if (denied.contains(name)) {
                 response.topics().add(failed(name, Errors.TOPIC_AUTHORIZATION_FAILED));
             } else {
                 response.topics().add(failed(name, Errors.UNKNOWN_TOPIC_OR_PARTITION));
             }
         }
-        brokers.forEach(node -> response.brokers().add(broker(node)));
+        topology.alive().forEach(node -> response.brokers().add(broker(node)));
         return response;
     }
 
-    private static MetadataResponseBroker broker(Gateways.Node node) {
+    private static MetadataResponseBroker broker(Topology.Node node) {
         return new MetadataResponseBroker()
                 .setNodeId(node.id())
+                .setRack(node.rack())
                 .setHost(node.address().host())
                 .setPort(node.address().port());
     }
 
-    /**
-     * Describes a topic, and adds its leaders to {@code brokers}, because a gateway may have
-     * returned meanwhile.
-     */
     private static MetadataResponseTopic topic(
-            TopicLeaders topic, Gateways gateways, Set<Gateways.Node> brokers) {
+            TopicLeaders topic, Topology topology, boolean areBrokers) {
         MetadataResponseTopic described =
                 new MetadataResponseTopic()
                         .setName(topic.getTopic())
                         .setTopicId(TopicIds.toKafka(topic.getTopicId()));
         for (PartitionLeader partition : topic.getPartitionsList()) {
-            Gateways.Node gateway = gateways.choose(topic.getTopic(), partition.getPartition());
-            brokers.add(gateway);
+            int standIn = topology.choose(topic.getTopic(), partition.getPartition()).id();
+            MetadataResponsePartition shown =
+                    areBrokers
+                            ? onBrokers(partition, topology, standIn)
+                            : new MetadataResponsePartition()
+                                    .setLeaderId(standIn)
+                                    .setReplicaNodes(List.of(standIn))
+                                    .setIsrNodes(List.of(standIn));
+            if (!partition.hasLeaderId()) {
+                shown.setLeaderId(-1).setErrorCode(Errors.LEADER_NOT_AVAILABLE.code());
+            }
             described
                     .partitions()
                     .add(
-                            new MetadataResponsePartition()
-                                    .setPartitionIndex(partition.getPartition())
-                                    .setErrorCode(
-                                            (partition.hasLeaderId()
-                                                            ? Errors.NONE
-                                                            : Errors.LEADER_NOT_AVAILABLE)
-                                                    .code())
-                                    .setLeaderId(partition.hasLeaderId() ? gateway.id() : -1)
-                                    .setLeaderEpoch(partition.getLeaderEpoch())
-                                    .setReplicaNodes(List.of(gateway.id()))
-                                    .setIsrNodes(List.of(gateway.id())));
+                            shown.setPartitionIndex(partition.getPartition())
+                                    .setLeaderEpoch(partition.getLeaderEpoch()));
         }
         return described;
+    }
+
+    /**
+     * Returns the real replicas. Another broker stands in for a leader that does not serve Kafka's
+     * protocol.
+     */
+    private static MetadataResponsePartition onBrokers(
+            PartitionLeader partition, Topology topology, int standIn) {
+        return new MetadataResponsePartition()
+                .setLeaderId(
+                        topology.withId(partition.getLeaderId())
+                                .map(Topology.Node::id)
+                                .orElse(standIn))
+                .setReplicaNodes(partition.getReplicaIdsList())
+                .setIsrNodes(partition.getIsrList())
+                .setOfflineReplicas(
+                        partition.getReplicaIdsList().stream()
+                                .filter(
+                                        id ->
+                                                topology.withId(id).isEmpty()
+                                                        && !partition.getIsrList().contains(id))
+                                .toList());
     }
 
     private static MetadataResponseTopic failed(String name, Errors error) {

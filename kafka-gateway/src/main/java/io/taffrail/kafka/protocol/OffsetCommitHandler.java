@@ -90,9 +90,7 @@ final class OffsetCommitHandler {
         if (position.getPartition() < 0 || !Topic.isValid(position.getTopic())) {
             return Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
-        if (position.getPosition().getOffset() < 0) {
-            return Errors.OFFSET_OUT_OF_RANGE;
-        }
+
         return position.getMetadataBytes().size() > MAX_METADATA_BYTES
                 ? Errors.OFFSET_METADATA_TOO_LARGE
                 : Errors.NONE;
@@ -108,6 +106,9 @@ final class OffsetCommitHandler {
     }
 
     private static short code(LogFailure failure) {
+        if (failure.field().orElse("").endsWith("position.offset")) {
+            return Errors.OFFSET_OUT_OF_RANGE.code(); // a negative one, below feature level 4
+        }
         return switch (failure.error()) {
             case GROUP_NOT_EMPTY -> Errors.UNKNOWN_MEMBER_ID.code();
             case STALE_EPOCH ->

@@ -2,8 +2,8 @@
 package io.taffrail.kafka.protocol;
 
 import io.taffrail.api.v1.FetchResponse;
-import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.RecordBatch;
+import io.taffrail.kafka.cluster.ReadSlot;
 import io.taffrail.kafka.cluster.Reads;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -19,12 +19,13 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
-import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
@@ -36,9 +37,6 @@ final class OutgoingRecords implements Reads.Converter {
     private static final byte FORMAT = 2;
     private static final int NONE = -1;
     private static final int HEADER_BYTES = DefaultRecordBatch.RECORD_BATCH_OVERHEAD;
-
-    /** Room for the marker of a gap. */
-    private static final int GAP_BYTES = 2 * HEADER_BYTES;
 
     /** Usual growth of a record, mostly by its offset. */
     private static final int GROWTH_BYTES = 4;
@@ -69,37 +67,45 @@ final class OutgoingRecords implements Reads.Converter {
     }
 
     @Override
-    public ByteBuffer convert(FetchResponse response, long fromOffset, boolean usesAppendTime)
+    public Optional<ReadSlot.Chunk> convert(
+            FetchResponse response, long fromOffset, boolean usesAppendTime)
             throws RefusedException {
         ByteBufferOutputStream out =
                 new ByteBufferOutputStream(
-                        GAP_BYTES
-                                + response.getBatchesList().stream()
-                                        .mapToInt(
-                                                batch ->
-                                                        HEADER_BYTES
-                                                                + batch.getRecords().size()
-                                                                + GROWTH_BYTES
-                                                                        * batch.getRecordCount())
-                                        .sum());
-        long endOffset = fromOffset;
+                        response.getBatchesList().stream()
+                                .mapToInt(
+                                        batch ->
+                                                HEADER_BYTES
+                                                        + batch.getRecords().size()
+                                                        + GROWTH_BYTES * batch.getRecordCount())
+                                .sum());
+        Span all = new Span();
         for (RecordBatch batch : response.getBatchesList()) {
-            if (batch.getRecordCount() > 0) {
-                endOffset = append(out, batch, endOffset, usesAppendTime);
+            Span sent =
+                    batch.getRecordCount() == 0
+                            ? new Span()
+                            : append(out, batch, fromOffset, usesAppendTime);
+            if (sent.count > 0) {
+                all.add(sent.firstOffset, sent.firstMs);
+                all.add(sent.lastOffset, sent.maxMs);
             }
         }
-        if (endOffset < response.getNext().getOffset()) {
-            appendGap(out, response.getNext());
+        if (all.count == 0) {
+            return Optional.empty();
         }
         ByteBuffer converted = out.buffer().flip();
         // Budgets count only the content, and most of the first batch may have been left out.
-        return converted.capacity() > 2 * converted.limit() + GAP_BYTES
-                ? ByteBuffer.allocate(converted.limit()).put(converted).flip()
-                : converted;
+        if (converted.capacity() > 2 * converted.limit()) {
+            converted = ByteBuffer.allocate(converted.limit()).put(converted).flip();
+        }
+        return Optional.of(new ReadSlot.Chunk(converted, all.firstOffset, all.lastOffset));
     }
 
-    /** Appends the records from an offset on. Returns the offset after the last one. */
-    private long append(
+    /**
+     * Appends the records from an offset on. The batch keeps its last offset, even if compaction
+     * has removed that record.
+     */
+    private Span append(
             ByteBufferOutputStream out, RecordBatch batch, long fromOffset, boolean usesAppendTime)
             throws RefusedException {
         Compression codec = Compression.byId(batch.getCompressionValue()).orElseThrow();
@@ -115,7 +121,7 @@ final class OutgoingRecords implements Reads.Converter {
         Span span = writeRecords(plain, batch, new RecordCursor(stored), fromOffset);
         if (span.count == 0) {
             out.position(start);
-            return fromOffset;
+            return span;
         }
         if (codec != Compression.NONE) {
             compress(type, plain.buffer(), out);
@@ -124,7 +130,7 @@ final class OutgoingRecords implements Reads.Converter {
         DefaultRecordBatch.writeHeader(
                 out.buffer().position(start),
                 span.firstOffset,
-                (int) (span.lastOffset - span.firstOffset),
+                (int) (batch.getBaseOffset() + batch.getLastOffsetDelta() - span.firstOffset),
                 end - start,
                 FORMAT,
                 type,
@@ -140,7 +146,7 @@ final class OutgoingRecords implements Reads.Converter {
                 batch.getLeaderEpoch(),
                 span.count);
         out.position(end);
-        return span.lastOffset + 1;
+        return span;
     }
 
     private ByteBuffer decompress(Compression codec, RecordBatch batch) throws RefusedException {
@@ -242,28 +248,37 @@ final class OutgoingRecords implements Reads.Converter {
     }
 
     /**
-     * Moves the client past offsets without records, which compaction and transactions leave. This
-     * is a marker of a transaction, which all clients skip, because some of them stall at an empty
-     * batch.
+     * Returns what Kafka has at the end of such a gap: the marker of a transaction, or a batch that
+     * compaction has emptied.
      */
-    private static void appendGap(ByteBufferOutputStream out, Position next) {
-        try (MemoryRecordsBuilder builder =
-                new MemoryRecordsBuilder(
-                        out,
-                        FORMAT,
-                        kafkaCodec(CompressionType.NONE),
-                        TimestampType.CREATE_TIME,
-                        next.getOffset() - 1,
-                        NONE,
-                        0,
-                        (short) 0,
-                        NONE,
-                        true,
-                        true,
-                        next.hasLeaderEpoch() ? next.getLeaderEpoch() : NONE,
-                        Integer.MAX_VALUE)) {
-            builder.appendEndTxnMarker(0, new EndTransactionMarker(ControlRecordType.COMMIT, 0));
+    static ByteBuffer of(ReadSlot.Gap gap) {
+        long offset = gap.end().getOffset() - 1;
+        int epoch = gap.end().hasLeaderEpoch() ? gap.end().getLeaderEpoch() : NONE;
+        if (gap.endsWithMarker()) {
+            return MemoryRecords.withEndTransactionMarker(
+                            offset,
+                            0,
+                            epoch,
+                            0,
+                            (short) 0,
+                            new EndTransactionMarker(ControlRecordType.COMMIT, 0))
+                    .buffer();
         }
+        ByteBuffer empty = ByteBuffer.allocate(HEADER_BYTES);
+        DefaultRecordBatch.writeEmptyHeader(
+                empty,
+                FORMAT,
+                NONE,
+                (short) NONE,
+                NONE,
+                offset,
+                offset,
+                epoch,
+                TimestampType.CREATE_TIME,
+                NONE,
+                false,
+                false);
+        return empty.flip();
     }
 
     private static org.apache.kafka.common.compress.Compression kafkaCodec(CompressionType type) {

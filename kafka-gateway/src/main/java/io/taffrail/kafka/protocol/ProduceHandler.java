@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.taffrail.api.v1.Acks;
 import io.taffrail.kafka.cluster.Appends;
 import io.taffrail.kafka.cluster.ConvertedBatch;
@@ -8,6 +9,7 @@ import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Partition;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.PlainText;
 import io.taffrail.model.RefusedException;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,11 +22,22 @@ import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceRespo
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Produce: one append for each partition, in the order of the connection's requests. */
 final class ProduceHandler {
     /** Limit of the time for which a request holds its memory. */
     private static final int LONGEST_WAIT_MS = 30_000;
+
+    /**
+     * Longer than a failover. Meanwhile the partition holds up the other responses of its
+     * connection.
+     */
+    private static final int RETRY_MS = 8_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ProduceHandler.class);
+    private static final RateLimiter LOG_LINES = RateLimiter.create(1);
 
     private ProduceHandler() {}
 
@@ -52,20 +65,38 @@ final class ProduceHandler {
                                                                         Failures.of(thrown))));
             }
         }
-        boolean wantsResponse = request.acks() != 0;
+        if (call.isSilent()) {
+            call.session.services.silentProducers().onWrite();
+        }
         return CompletableFuture.allOf(results.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
                         done -> {
-                            if (!wantsResponse) {
-                                call.sendNoResponse();
-                                // The only way in which such a client learns of a failure.
-                                if (results.stream()
-                                        .anyMatch(result -> result.join().errorCode() != 0)) {
-                                    call.closeAfterResponse();
-                                }
+                            if (call.isSilent()) {
+                                response.responses().forEach(topic -> reportLosses(topic, call));
                             }
                             return response;
                         });
+    }
+
+    /**
+     * Closes the connection after a failure, which is the only sign that a producer with acks=0
+     * gets.
+     */
+    private static void reportLosses(TopicProduceResponse topic, Call call) {
+        for (PartitionProduceResponse each : topic.partitionResponses()) {
+            if (each.errorCode() == 0) {
+                continue;
+            }
+            call.closeAfterResponse();
+            if (LOG_LINES.tryAcquire()) {
+                LOG.warn(
+                        "records with acks=0 for partition {} of {} may be lost: {}. With acks=all, client {} would learn of that",
+                        each.index(),
+                        PlainText.line(topic.name()),
+                        PlainText.line(each.errorMessage()),
+                        PlainText.line(call.clientId()));
+            }
+        }
     }
 
     private static CompletableFuture<Appends.Stored> append(
@@ -83,21 +114,28 @@ final class ProduceHandler {
                             records.sizeInBytes());
             return call.session
                     .appends()
-                    .append(
-                            new Partition(topic, data.index()),
-                            request.acks() == -1 ? Acks.ACKS_ALL : Acks.ACKS_LEADER,
-                            Math.max(0, Math.min(request.timeoutMs(), LONGEST_WAIT_MS)),
-                            batch);
+                    .append(new Partition(topic, data.index()), options(request, call), batch);
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
+    private static Appends.Options options(ProduceRequestData request, Call call) {
+        int timeoutMs = Math.max(0, Math.min(request.timeoutMs(), LONGEST_WAIT_MS));
+        // Java's client recovers from UNKNOWN_PRODUCER_ID, and so keeps the order of its first
+        // batches too.
+        return new Appends.Options(
+                request.acks() == -1 ? Acks.ACKS_ALL : Acks.ACKS_LEADER,
+                timeoutMs,
+                call.isSilent() || timeoutMs == 0 ? RETRY_MS : Math.min(RETRY_MS, timeoutMs / 2),
+                !call.session.isJava());
+    }
+
     private static PartitionProduceResponse stored(
             PartitionProduceResponse answer, Appends.Stored stored) {
         if (!stored.ack().hasBaseOffset()) {
-            return answer.setErrorCode(Errors.DUPLICATE_SEQUENCE_NUMBER.code());
-        } // a success without offsets
+            return answer; // a retry whose offsets the leader has forgotten
+        }
         return answer.setBaseOffset(stored.ack().getBaseOffset())
                 .setLogAppendTimeMs(stored.usesAppendTime() ? stored.ack().getAppendTimeMs() : -1);
     }

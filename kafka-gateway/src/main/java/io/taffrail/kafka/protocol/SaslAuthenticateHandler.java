@@ -19,6 +19,9 @@ final class SaslAuthenticateHandler {
     /** Lifetime of a token that a broker accepts although it has expired by this clock. */
     private static final long SHORTEST_LIFETIME_MS = 5_000;
 
+    /** Time before the expiry at which a session ends, so that its last writes are answered. */
+    private static final long MARGIN_MS = 2_000;
+
     private SaslAuthenticateHandler() {}
 
     static CompletableFuture<SaslAuthenticateResponseData> answer(
@@ -42,7 +45,7 @@ final class SaslAuthenticateHandler {
                             LogFailure failure = Failures.of(thrown);
                             // A refusal is final for the client, so a cluster that does not answer
                             // only ends the connection.
-                            return KafkaErrors.passes(failure)
+                            return Failures.passes(failure)
                                     ? CompletableFuture.failedFuture(thrown)
                                     : CompletableFuture.completedFuture(
                                             refuse(call, failure.message()));
@@ -62,7 +65,7 @@ final class SaslAuthenticateHandler {
                 expiryMs.isPresent()
                         ? Math.max(
                                 SHORTEST_LIFETIME_MS,
-                                expiryMs.getAsLong() - System.currentTimeMillis())
+                                expiryMs.getAsLong() - MARGIN_MS - System.currentTimeMillis())
                         : 0;
         if (!call.isAbandoned()) {
             call.session.authenticate(

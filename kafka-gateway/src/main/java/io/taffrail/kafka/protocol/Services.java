@@ -2,8 +2,9 @@
 package io.taffrail.kafka.protocol;
 
 import io.taffrail.kafka.cluster.Brokers;
+import io.taffrail.kafka.cluster.ProducerIds;
 import io.taffrail.kafka.coordinator.Coordinator;
-import io.taffrail.kafka.coordinator.Gateways;
+import io.taffrail.kafka.coordinator.Peers;
 import io.taffrail.kafka.memory.Memory;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -17,7 +18,10 @@ public record Services(
         Brokers brokers,
         Supplier<Optional<String>> authorization,
         Coordinator coordinator,
-        Gateways gateways,
+        Peers peers,
+        ProducerIds producerIds,
+        SilentProducers silentProducers,
+        RequestMetrics metrics,
         Memory memory,
         boolean requiresSasl,
         boolean createsTopics) {}

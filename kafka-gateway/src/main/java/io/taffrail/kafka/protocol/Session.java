@@ -54,7 +54,7 @@ public final class Session implements Conversation {
 
     private void openStreams(Caller identity) {
         caller = identity;
-        appends = new Appends(identity);
+        appends = new Appends(identity, services.producerIds());
         reads =
                 new Reads(
                         identity,
@@ -71,6 +71,10 @@ public final class Session implements Conversation {
 
     Caller caller() {
         return caller;
+    }
+
+    boolean isJava() {
+        return software.equals("apache-kafka-java");
     }
 
     Appends appends() {

@@ -9,6 +9,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.DecoderException;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.kafka.memory.Memory;
@@ -19,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -37,6 +39,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private static final int MAX_IN_PROGRESS = 16;
 
     private static final int TICK_S = 5;
+    private static final int DRAIN_MS = 200;
 
     /** Time that a client may hold memory by sending a request or reading a response. */
     private static final long TRANSFER_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -66,6 +69,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final Deque<Request> inProgress = new ArrayDeque<>();
     private Request next; // null until its size is known and its memory is taken
     private boolean awaitsMemory;
+    private final CompletableFuture<Void> done = new CompletableFuture<>();
+    private boolean draining;
     private boolean ended;
     private long lastRequestNanos = System.nanoTime();
     private Future<?> ticks; // null until the handler is added
@@ -118,16 +123,59 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 lastRequestNanos = System.nanoTime();
             }
             channel.config().setAutoRead(received.isEmpty());
-            // A producer without acknowledgements closes the connection right after its last
-            // request.
-            if (!channel.isActive()
-                    && !awaitsMemory
-                    && (inProgress.isEmpty() || !inProgress.element().exchange.isPipelined())) {
+            if (!channel.isActive() && !hasWrites()) {
                 end();
             }
         } catch (RuntimeException e) {
             fail(e);
         }
+    }
+
+    /**
+     * Returns whether writes are in progress or may wait. A producer without acknowledgements
+     * closes the connection right after its last request.
+     */
+    private boolean hasWrites() {
+        return awaitsMemory
+                || !received.isEmpty()
+                || (next != null && next.exchange != null && next.exchange.isSilent())
+                || (!inProgress.isEmpty() && inProgress.element().exchange.isPipelined());
+    }
+
+    /** Completes when the connection has ended, which can be after its socket has. */
+    CompletableFuture<Void> done() {
+        return done;
+    }
+
+    /**
+     * Answers the writes in progress, and stores further ones only if the client would not repeat
+     * them. From any thread.
+     */
+    void drain() {
+        later(
+                () -> {
+                    draining = true;
+                    lastRequestNanos = System.nanoTime();
+                    drainOn();
+                });
+    }
+
+    private void drainOn() {
+        if (!hasWrites()
+                && System.nanoTime() - lastRequestNanos
+                        >= TimeUnit.MILLISECONDS.toNanos(DRAIN_MS)) {
+            end();
+            return;
+        }
+        if (inProgress.stream()
+                .allMatch(
+                        request ->
+                                request.exchange.isSilent() || !request.exchange.isPipelined())) {
+            var unused = ((SocketChannel) channel).shutdownOutput();
+        }
+        var unused =
+                channel.eventLoop()
+                        .schedule(() -> step(this::drainOn), DRAIN_MS, TimeUnit.MILLISECONDS);
     }
 
     private void later(Runnable change) {
@@ -145,6 +193,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
             }
             next.exchange = conversation.parse(next.frame.flip());
             next.frame = null;
+        }
+        if (draining && !next.exchange.isSilent()) {
+            release(next);
+            next = null;
+            return true;
         }
         if (!inProgress.isEmpty()
                 && !(next.exchange.isPipelined() && inProgress.element().exchange.isPipelined())) {
@@ -321,5 +374,6 @@ final class Connection extends ChannelInboundHandlerAdapter {
         }
         inProgress.forEach(this::release);
         conversation.close();
+        done.complete(null);
     }
 }

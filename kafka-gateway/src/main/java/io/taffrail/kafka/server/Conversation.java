@@ -20,6 +20,9 @@ public interface Conversation {
          */
         boolean isPipelined();
 
+        /** Returns whether the client expects no response, and so would never send it again. */
+        boolean isSilent();
+
         /** Carries it out. Completes on any thread. */
         CompletableFuture<Response> start();
 

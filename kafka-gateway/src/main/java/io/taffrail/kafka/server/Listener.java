@@ -15,13 +15,21 @@ import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.kafka.memory.Memory;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Server socket, with its connections. Thread-safe. */
 public final class Listener implements AutoCloseable {
+    private static final int DRAIN_S = 5;
+
+    private final Set<Connection> served = ConcurrentHashMap.newKeySet();
     private final Memory memory;
     private final Optional<SslContext> tls;
     private final EventLoopGroup threads;
@@ -46,6 +54,8 @@ public final class Listener implements AutoCloseable {
                         .channel(NioServerSocketChannel.class)
                         .option(ChannelOption.AUTO_READ, false)
                         .childOption(ChannelOption.SO_KEEPALIVE, true)
+                        // After a response has failed, writes without one may still be unread.
+                        .childOption(ChannelOption.AUTO_CLOSE, false)
                         // Netty's default frees and allocates the memory of large responses all the
                         // time.
                         .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
@@ -62,13 +72,14 @@ public final class Listener implements AutoCloseable {
                         .bind(address)
                         .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            throw new IOException(
-                    "cannot listen on %s:%d: %s. Choose another address with --listen"
+            throw new BindException(
+                    "cannot listen on %s:%d: %s"
                             .formatted(
                                     address.getHostString(),
                                     address.getPort(),
-                                    bound.cause().getMessage()),
-                    bound.cause());
+                                    address.isUnresolved()
+                                            ? "the host is unknown"
+                                            : bound.cause().getMessage()));
         }
         socket = bound.channel();
         open.add(socket);
@@ -82,8 +93,11 @@ public final class Listener implements AutoCloseable {
 
     /** Returns the used part of the limit of connections. */
     public double use() {
-        int limit = memory.maxConnections();
-        return (double) (limit - connections.availablePermits()) / limit;
+        return (double) connectionCount() / memory.maxConnections();
+    }
+
+    public int connectionCount() {
+        return memory.maxConnections() - connections.availablePermits();
     }
 
     private void serve(Channel channel) {
@@ -91,15 +105,34 @@ public final class Listener implements AutoCloseable {
             var unused = channel.close();
             return;
         }
-        var unused = channel.closeFuture().addListener(closed -> connections.release());
+        Connection connection = new Connection(channel, conversations.apply(channel), memory);
+        served.add(connection);
+        var unused =
+                connection
+                        .done()
+                        .thenRun(
+                                () -> {
+                                    served.remove(connection);
+                                    connections.release();
+                                });
         tls.ifPresent(context -> channel.pipeline().addLast(context.newHandler(channel.alloc())));
-        channel.pipeline().addLast(new Connection(channel, conversations.apply(channel), memory));
+        channel.pipeline().addLast(connection);
         open.add(channel);
     }
 
-    /** Closes the socket and all connections. */
+    public synchronized void stopAccepting() {
+        socket.close().awaitUninterruptibly();
+    }
+
+    /** Closes the socket, and all connections after their writes. Blocks. */
     @Override
     public void close() {
+        stopAccepting();
+        served.forEach(Connection::drain);
+        CompletableFuture.allOf(
+                        served.stream().map(Connection::done).toArray(CompletableFuture<?>[]::new))
+                .completeOnTimeout(null, DRAIN_S, TimeUnit.SECONDS)
+                .join();
         open.close().awaitUninterruptibly();
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import com.sun.management.ThreadMXBean;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.taffrail.api.RecordBatchTranslator;
 import io.taffrail.api.v1.FetchResponse;
@@ -142,7 +143,17 @@ class GatewayFuzzTest {
     /** Returns a session without brokers and groups, which only the handlers need. */
     private Session newSession(boolean requiresSasl) {
         return new Session(
-                new Services(null, Optional::empty, null, null, memory, requiresSasl, false),
+                new Services(
+                        null,
+                        Optional::empty,
+                        null,
+                        null,
+                        null,
+                        null,
+                        new RequestMetrics(new SimpleMeterRegistry()),
+                        memory,
+                        requiresSasl,
+                        false),
                 new EmbeddedChannel());
     }
 
@@ -240,7 +251,10 @@ class GatewayFuzzTest {
         try {
             MemoryRecords fetched =
                     MemoryRecords.readableRecords(
-                            new OutgoingRecords(MAX_BATCH_BYTES).convert(response, 0, false));
+                            new OutgoingRecords(MAX_BATCH_BYTES)
+                                    .convert(response, 0, false)
+                                    .orElseThrow()
+                                    .bytes());
             fetched.firstBatch().ensureValid();
             List<SimpleRecord> records = new ArrayList<>();
             fetched.records().forEach(record -> records.add(new SimpleRecord(record)));

@@ -97,6 +97,11 @@ public final class FrameFuzzer {
     private record Echoed(ByteBuffer frame)
             implements Conversation.Exchange, Conversation.Response {
         @Override
+        public boolean isSilent() {
+            return false;
+        }
+
+        @Override
         public boolean isPipelined() {
             return frame.get(0) % 8 != 0;
         }

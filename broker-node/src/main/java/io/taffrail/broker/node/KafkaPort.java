@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.api.transport.TlsIdentity;
+import io.taffrail.model.HostPort;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Server of Kafka's protocol in a node's process. The command line supplies it, so it reaches the
+ * node only through the public API.
+ */
+public interface KafkaPort extends AutoCloseable {
+    /**
+     * Settings that the node chooses for it.
+     *
+     * @param api address at which this machine reaches the node's API
+     * @param certificate returns the certificate that the API shows; empty if clients need no
+     *     identity
+     */
+    record Site(
+            int brokerId,
+            HostPort api,
+            HostPort listen,
+            HostPort advertised,
+            boolean createsTopics,
+            Optional<Supplier<TlsIdentity>> certificate,
+            long heapBytes,
+            MeterRegistry registry) {}
+
+    /** Function that starts it. */
+    interface Starter {
+        KafkaPort start(Site site) throws IOException;
+    }
+
+    /** Leaves its groups to other brokers. Blocks. */
+    void handOverGroups();
+
+    /** Waits some seconds for producers that would not notice the end of their connection. */
+    void awaitSilentProducers();
+
+    /**
+     * Hands over its groups, answers the writes in progress, and stops. Blocks. May be called
+     * twice.
+     */
+    @Override
+    void close();
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.kafka;
+
+import io.taffrail.broker.node.KafkaPort;
+import io.taffrail.kafka.KafkaGateway;
+import io.taffrail.kafka.NodeSettings;
+import java.io.IOException;
+
+/** Gateway that serves {@code kafka.listen}. */
+public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
+    public static KafkaPort start(KafkaPort.Site site) throws IOException {
+        return new GatewayInNode(
+                KafkaGateway.start(
+                        new NodeSettings(
+                                site.brokerId(),
+                                site.api(),
+                                site.listen(),
+                                site.advertised(),
+                                site.createsTopics(),
+                                site.certificate(),
+                                site.heapBytes()),
+                        site.registry()));
+    }
+
+    @Override
+    public void handOverGroups() {
+        gateway.handOverGroups();
+    }
+
+    @Override
+    public void awaitSilentProducers() {
+        gateway.awaitSilentProducers();
+    }
+
+    @Override
+    public void close() {
+        gateway.close();
+    }
+}

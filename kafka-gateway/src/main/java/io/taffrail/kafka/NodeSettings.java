@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka;
+
+import io.taffrail.api.transport.TlsIdentity;
+import io.taffrail.model.HostPort;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * Settings of a gateway in the process of a node, which has checked them.
+ *
+ * @param api address of that node
+ * @param certificate returns the certificate that the node shows; empty if clients need no identity
+ * @param heapBytes part of the heap that the gateway divides
+ */
+public record NodeSettings(
+        int brokerId,
+        HostPort api,
+        HostPort listen,
+        HostPort advertised,
+        boolean createsTopics,
+        Optional<Supplier<TlsIdentity>> certificate,
+        long heapBytes) {}

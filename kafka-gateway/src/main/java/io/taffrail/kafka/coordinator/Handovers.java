@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.coordinator;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import io.taffrail.kafka.group.ClassicGroup;
+import io.taffrail.kafka.group.GroupView;
+import io.taffrail.kafka.group.Identity;
+import io.taffrail.kafka.group.MemberView;
+import io.taffrail.kafka.group.Terms;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Encoding of a group for the next holder of its lease: a version, and then the fields in the order
+ * of {@link #write}, as protobuf's values without tags.
+ */
+final class Handovers {
+    /** Limit of LeaseGroupRequest.handover. */
+    static final int MAX_BYTES = 512 << 10;
+
+    private static final int VERSION = 1;
+
+    private Handovers() {}
+
+    static ByteString write(GroupView group) {
+        ByteString.Output bytes = ByteString.newOutput();
+        CodedOutputStream out = CodedOutputStream.newInstance(bytes);
+        try {
+            out.writeInt32NoTag(VERSION);
+            out.writeBoolNoTag(group.state() == ClassicGroup.State.STABLE);
+            out.writeInt32NoTag(group.generation());
+            out.writeStringNoTag(group.leaderId());
+            out.writeStringNoTag(group.protocolType());
+            out.writeStringNoTag(group.protocol());
+            for (MemberView member : group.members()) {
+                write(member.identity(), out);
+                write(member.terms(), out);
+                out.writeBytesNoTag(member.assignment());
+            }
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteString();
+    }
+
+    private static void write(Identity identity, CodedOutputStream out) throws IOException {
+        out.writeStringNoTag(identity.memberId());
+        out.writeBoolNoTag(identity.instanceId().isPresent());
+        if (identity.instanceId().isPresent()) {
+            out.writeStringNoTag(identity.instanceId().get());
+        }
+        out.writeStringNoTag(identity.principal());
+    }
+
+    private static void write(Terms terms, CodedOutputStream out) throws IOException {
+        out.writeStringNoTag(terms.clientId());
+        out.writeStringNoTag(terms.address());
+        out.writeInt32NoTag(terms.sessionTimeoutMs());
+        out.writeInt32NoTag(terms.rebalanceTimeoutMs());
+        out.writeStringNoTag(terms.protocolType());
+        out.writeInt32NoTag(terms.protocols().size());
+        for (Terms.Protocol protocol : terms.protocols()) {
+            out.writeStringNoTag(protocol.name());
+            out.writeBytesNoTag(protocol.metadata());
+        }
+        out.writeBoolNoTag(terms.expectsId());
+        out.writeBoolNoTag(terms.canSkipAssignment());
+    }
+
+    /** Returns empty if there is no group, or another program or version has written the bytes. */
+    static Optional<GroupView> read(ByteString bytes) {
+        CodedInputStream in = bytes.newCodedInput();
+        try {
+            if (in.isAtEnd() || in.readInt32() != VERSION) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    new GroupView(
+                            in.readBool()
+                                    ? ClassicGroup.State.STABLE
+                                    : ClassicGroup.State.PREPARING_REBALANCE,
+                            in.readInt32(),
+                            in.readString(),
+                            in.readString(),
+                            in.readString(),
+                            members(in)));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
+    }
+
+    private static List<MemberView> members(CodedInputStream in) throws IOException {
+        List<MemberView> members = new ArrayList<>();
+        while (!in.isAtEnd()) {
+            Identity identity =
+                    new Identity(
+                            in.readString(),
+                            in.readBool() ? Optional.of(in.readString()) : Optional.empty(),
+                            in.readString());
+            Terms terms =
+                    new Terms(
+                            in.readString(),
+                            in.readString(),
+                            in.readInt32(),
+                            in.readInt32(),
+                            in.readString(),
+                            protocols(in),
+                            in.readBool(),
+                            in.readBool());
+            members.add(new MemberView(identity, terms, ByteString.EMPTY, in.readBytes()));
+        }
+        return members;
+    }
+
+    private static List<Terms.Protocol> protocols(CodedInputStream in) throws IOException {
+        List<Terms.Protocol> protocols = new ArrayList<>();
+        for (int left = in.readInt32(); left > 0; left--) {
+            protocols.add(new Terms.Protocol(in.readString(), in.readBytes()));
+        }
+        return protocols;
+    }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.coordinator;
+
+import com.google.protobuf.ByteString;
+import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.api.v1.LeaseGroupRequest;
+import io.taffrail.api.v1.LeaseGroupResponse;
+import io.taffrail.api.v1.LeasedMember;
+import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.group.ClassicGroup;
+import io.taffrail.kafka.group.GroupView;
+import io.taffrail.model.PlainText;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls that take, renew and return the leases of groups. For the coordinator's thread.
+ *
+ * @param holder address of this gateway
+ * @param report describes the members of a group for the cluster's tools
+ */
+record Leases(String holder, Function<GroupView, List<LeasedMember>> report) {
+    private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
+    private static final int RENEWALS_IN_A_LEASE = 4;
+
+    /** Short, so that another broker can be tried before the lease ends. */
+    private static final Duration RENEWAL_TIMEOUT = Duration.ofSeconds(2);
+
+    /**
+     * Takes or renews the lease for a client that waits. Completes with the members that a former
+     * holder has left.
+     */
+    CompletableFuture<Optional<GroupView>> take(HostedGroup group, Caller caller, long nowMs) {
+        return caller.callPatiently(
+                        GroupServiceGrpc.getLeaseGroupMethod(), requestFor(group).build())
+                .thenApply(
+                        granted -> {
+                            note(group, granted, nowMs);
+                            return Handovers.read(granted.getHandover());
+                        });
+    }
+
+    CompletableFuture<Void> renew(HostedGroup group, Caller caller, long nowMs) {
+        return caller.call(
+                        GroupServiceGrpc.getLeaseGroupMethod(),
+                        requestFor(group).build(),
+                        RENEWAL_TIMEOUT)
+                .thenAccept(granted -> note(group, granted, nowMs));
+    }
+
+    private static void note(HostedGroup group, LeaseGroupResponse granted, long askedMs) {
+        group.lease = granted.getLease();
+        group.leaseEndMs = askedMs + granted.getTimeoutMs();
+        group.renewalMs = askedMs + granted.getTimeoutMs() / RENEWALS_IN_A_LEASE;
+    }
+
+    /**
+     * Returns the lease after the last commit, and leaves any members to the next holder. Never
+     * fails, because a lease also ends by itself.
+     */
+    CompletableFuture<Void> release(HostedGroup group) {
+        LeaseGroupRequest.Builder request = requestFor(group).setRelease(true);
+        GroupView view = group.members.view();
+        ByteString state = Handovers.write(view);
+        if (state.size() > Handovers.MAX_BYTES) {
+            LOG.warn(
+                    "group {} is too large to be handed over; its members will join again",
+                    PlainText.line(group.id));
+        } else {
+            view.members().stream()
+                    .mapToInt(member -> member.terms().sessionTimeoutMs())
+                    .max()
+                    .ifPresent(longestMs -> request.setHandover(state).setHandoverMs(longestMs));
+        }
+        return group.commits
+                .thenCompose(
+                        done ->
+                                group.nextCaller()
+                                        .callPatiently(
+                                                GroupServiceGrpc.getLeaseGroupMethod(),
+                                                request.build()))
+                .handle((response, thrown) -> null);
+    }
+
+    private LeaseGroupRequest.Builder requestFor(HostedGroup group) {
+        GroupView view = group.members.view();
+        group.reported = view.state();
+        return LeaseGroupRequest.newBuilder()
+                .setGroupId(group.id)
+                .setHolder(holder)
+                .setLease(group.lease)
+                .setProtocol(view.protocolType())
+                .addAllMembers(report.apply(view))
+                .setRebalancing(view.state() != ClassicGroup.State.STABLE);
+    }
+}

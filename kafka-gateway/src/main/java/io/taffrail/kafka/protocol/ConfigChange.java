@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.collect.Sets;
+import com.google.common.primitives.Ints;
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.AlterTopicConfigRequest;
+import io.taffrail.api.v1.AlterTopicConfigResponse;
+import io.taffrail.api.v1.TopicDescription;
+import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.config.InertSettings;
+import io.taffrail.model.config.TopicSetting;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.config.ConfigResource;
+
+/**
+ * Settings that a request gives to a topic or removes from it, translated for the cluster. For one
+ * thread.
+ */
+final class ConfigChange {
+    private static final Map<String, String> TIMESTAMPS =
+            Map.of("CreateTime", "create", "LogAppendTime", "append");
+    private static final String MESSAGE_BYTES = TopicSetting.MAX_MESSAGE_BYTES.key();
+    private static final int MAX_MESSAGE_BYTES = 1 << 27;
+
+    /** Step that fills a change from a request. */
+    interface Edit {
+        void apply(ConfigChange change, TopicDescription before) throws RefusedException;
+    }
+
+    private final int featureLevel;
+    private final Map<String, String> values = new HashMap<>();
+    private final Set<String> removed = new HashSet<>();
+    private String askedMessageBytes = "";
+
+    ConfigChange(WatchTopicsResponse cluster) {
+        this.featureLevel = Math.max(FeatureLevel.MIN, cluster.getFeatureLevel());
+    }
+
+    /** Changes the settings of a resource, and completes with the failure if there is one. */
+    static CompletableFuture<Optional<LogFailure>> alter(
+            Call call, byte type, String name, boolean validateOnly, Edit edit) {
+        if (type != ConfigResource.Type.TOPIC.id()) {
+            return completedFuture(
+                    Optional.of(
+                            TopicConfigs.refused(
+                                            "Kafka's clients can change only the settings of topics")
+                                    .failure()));
+        }
+        Caller caller = call.caller();
+        return Topics.leaders(caller, List.of())
+                .thenApply(ConfigChange::new)
+                .thenCompose(
+                        change ->
+                                Topics.describe(caller, name)
+                                        .thenCompose(
+                                                before ->
+                                                        change.alter(
+                                                                caller,
+                                                                before,
+                                                                validateOnly,
+                                                                edit)))
+                .handle((done, thrown) -> Optional.ofNullable(thrown).map(Failures::of));
+    }
+
+    private CompletableFuture<AlterTopicConfigResponse> alter(
+            Caller caller, TopicDescription before, boolean validateOnly, Edit edit) {
+        try {
+            edit.apply(this, before);
+        } catch (RefusedException e) {
+            return failedFuture(e);
+        }
+        AlterTopicConfigRequest request =
+                AlterTopicConfigRequest.newBuilder()
+                        .setTopic(before.getTopic())
+                        .setTopicId(before.getTopicId())
+                        .setValidateOnly(validateOnly)
+                        .build();
+        return send(
+                settings ->
+                        caller.call(
+                                AdminServiceGrpc.getAlterTopicConfigMethod(),
+                                request.toBuilder()
+                                        .putAllConfigs(settings)
+                                        .addAllUnsetConfigs(
+                                                Sets.difference(removed, settings.keySet()))
+                                        .build()));
+    }
+
+    /**
+     * Makes a call with the values, and again with a lower max.message.bytes if the broker names
+     * its limit.
+     */
+    <R> CompletableFuture<R> send(Function<Map<String, String>, CompletableFuture<R>> call) {
+        return call.apply(values)
+                .exceptionallyCompose(
+                        thrown -> {
+                            LogFailure failure = Failures.of(thrown);
+                            if (!failure.message().startsWith(MESSAGE_BYTES)
+                                    || !failure.metadata().containsKey("limit")) {
+                                return failedFuture(thrown);
+                            }
+                            limitMessages(failure.metadata().get("limit"));
+                            return call.apply(values);
+                        });
+    }
+
+    /** Sets one of Kafka's settings. The value may be null. */
+    void set(String name, String given) throws RefusedException {
+        if (given == null) {
+            throw TopicConfigs.refused(name + " needs a value");
+        }
+        String value = given.strip().replace(" ", "");
+        value = value.matches("(?i)true|false") ? value.toLowerCase(Locale.ROOT) : value;
+        remove(name);
+        Optional<InertSetting> inert = InertSetting.named(name);
+        if (inert.isPresent()) {
+            setInert(inert.get(), value);
+        } else if (name.equals(TopicConfigs.TIMESTAMP_TYPE)) {
+            values.put(ownName(name), TIMESTAMPS.getOrDefault(value, value));
+        } else if (isKnown(name)
+                || !value.equals(TopicSetting.named(name).orElseThrow().builtIn())) {
+            values.put(name, value);
+        }
+        if (name.equals(MESSAGE_BYTES)) {
+            askedMessageBytes = value;
+            if (Objects.requireNonNullElse(Ints.tryParse(value), 0) > MAX_MESSAGE_BYTES) {
+                limitMessages(Integer.toString(MAX_MESSAGE_BYTES));
+            }
+        }
+    }
+
+    private void setInert(InertSetting setting, String value) throws RefusedException {
+        setting.check(value);
+        String own = ownName(setting.name());
+        // The cluster checks that the topic keeps this promise.
+        boolean promises = setting.name().startsWith("flush.") && !value.equals(InertSetting.NEVER);
+        if (promises || (isKnown(own) && value.length() <= InertSettings.MAX_VALUE_CHARS)) {
+            values.put(own, value);
+        }
+    }
+
+    private void limitMessages(String bytes) {
+        values.put(MESSAGE_BYTES, bytes);
+        values.put(TopicConfigs.ASKED_MESSAGE_BYTES, askedMessageBytes + "/" + bytes);
+    }
+
+    void remove(String name) throws RefusedException {
+        if (isKnown(ownName(name))) {
+            removed.add(ownName(name));
+        }
+        if (name.equals(MESSAGE_BYTES) && isKnown(TopicConfigs.ASKED_MESSAGE_BYTES)) {
+            removed.add(TopicConfigs.ASKED_MESSAGE_BYTES);
+        }
+    }
+
+    private boolean isKnown(String own) {
+        return featureLevel >= FeatureLevel.ofSetting(own);
+    }
+
+    private static String ownName(String name) throws RefusedException {
+        if (InertSetting.named(name).isPresent()) {
+            return InertSettings.PREFIX + name;
+        }
+        if (name.equals(TopicConfigs.TIMESTAMP_TYPE)) {
+            return TopicSetting.TIMESTAMP.key();
+        }
+        return TopicSetting.named(name)
+                .orElseThrow(() -> TopicConfigs.refused("Taffrail has no topic setting " + name))
+                .key();
+    }
+}
