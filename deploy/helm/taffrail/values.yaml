@@ -131,7 +131,11 @@ console:
   hosts: [] # names under which browsers reach it, beside those of that Service
   resources: {} # default: 100m of CPU, 512Mi of memory, at most 1Gi
 
-# Gateways for Kafka's clients inside of Kubernetes (docs/kafka.md). Without tlsSecret, every program that reaches port 9092 can
+# The nodes serve Kafka's clients inside of Kubernetes on port 9092 (docs/kafka.md). With TLS enforced, clients use SASL_SSL and tokens.
+kafka:
+  enabled: false
+
+# Gateways for the same clients, in pods of their own. Without tlsSecret, every program that reaches port 9092 can
 # read, write and delete all data, and the nodes must not enforce TLS. networkPolicy.clients and topologySpread apply to them too.
 kafkaGateway:
   enabled: false

@@ -30,11 +30,16 @@ esac
 exec taffrail kafka-gateway --bootstrap="$brokers" "$@"
 {{- end }}
 
+{{/* Not empty if the nodes have an issuer of tokens. */}}
+{{- define "taffrail.acceptsTokens" -}}
+{{- if index (.Values.config | default dict) "jwt.issuer" }}true{{ end -}}
+{{- range .Values.extraEnv }}{{ if eq (toString .name) "TAFFRAIL_JWT_ISSUER" }}true{{ end }}{{ end -}}
+{{- end }}
+
 {{/* Fails if the gateways could not serve their clients, or would hold the key of the nodes. */}}
 {{- define "taffrail.checkKafka" -}}
 {{- $secret := .Values.kafkaGateway.tlsSecret -}}
-{{- $issuer := index (.Values.config | default dict) "jwt.issuer" -}}
-{{- range .Values.extraEnv }}{{ if eq (toString .name) "TAFFRAIL_JWT_ISSUER" }}{{ $issuer = true }}{{ end }}{{ end -}}
+{{- $issuer := include "taffrail.acceptsTokens" . -}}
 {{- if and $secret (not (include "taffrail.tlsSecret" .)) -}}
 {{- fail "kafkaGateway.tlsSecret makes Kafka's clients send tokens, but the nodes have no TLS and so check none. Set up tls, or remove kafkaGateway.tlsSecret" -}}
 {{- else if and (not $secret) (include "taffrail.enforcesTls" .) -}}

@@ -98,6 +98,10 @@ spec:
           containerPort: 9651
         - name: http
           containerPort: 9652
+        {{- if (.Values.kafka).enabled }}
+        - name: kafka
+          containerPort: 9092
+        {{- end }}
       # The node answers as soon as it has read the controllers' log, and opens its own logs afterwards.
       startupProbe:
         {{- include "taffrail.probe" (list . "startup" "/healthz" 1 5 900) | nindent 8 }}

@@ -26,6 +26,9 @@ spec:
         {{- include "taffrail.clients" . | nindent 8 }}
       ports:
         - port: 9650
+        {{- if (.Values.kafka).enabled }}
+        - port: 9092
+        {{- end }}
     # metrics and health
     - ports:
         - port: 9652

@@ -32,6 +32,11 @@ spec:
       {{- if $plaintext }}
       appProtocol: kubernetes.io/h2c
       {{- end }}
+    {{- if and (.Values.kafka).enabled (eq $type "ClusterIP") }}
+    - name: kafka
+      port: 9092
+      targetPort: kafka
+    {{- end }}
 ---
 # DNS names of the nodes, through which they find each other before they are ready.
 apiVersion: v1
@@ -59,3 +64,8 @@ spec:
     - name: http
       port: 9652
       targetPort: http
+    {{- if (.Values.kafka).enabled }}
+    - name: kafka
+      port: 9092
+      targetPort: kafka
+    {{- end }}

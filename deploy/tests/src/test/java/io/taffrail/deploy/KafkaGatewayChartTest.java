@@ -306,4 +306,23 @@ final class KafkaGatewayChartTest {
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("no " + type.getSimpleName() + " " + name));
     }
+
+    @Test
+    void oneValueLetsTheNodesServeKafkasProtocol() throws IOException {
+        String rendered = Helm.template("--set=kafka.enabled=true");
+        Manifest manifest = Manifest.parse(rendered);
+
+        assertThat(rendered).contains("kafka.listen: 0.0.0.0:9092", "containerPort: 9092");
+        assertThat(named(manifest, V1Service.class, "taffrail-nodes").getSpec().getPorts())
+                .anyMatch(port -> port.getPort() == 9092);
+        assertThat(
+                        named(manifest, V1NetworkPolicy.class, "taffrail")
+                                .getSpec()
+                                .getIngress()
+                                .get(1)
+                                .getPorts())
+                .anyMatch(port -> port.getPort().getIntValue() == 9092);
+        assertThatThrownBy(() -> Helm.template("--set=kafka.enabled=true", NODES_TLS))
+                .hasMessageContaining("kafka.enabled needs tokens");
+    }
 }
