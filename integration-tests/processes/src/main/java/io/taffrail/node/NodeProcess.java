@@ -62,7 +62,7 @@ public final class NodeProcess implements AutoCloseable {
         this.data = folder.resolve("data");
         this.log = folder.resolve("server.log");
         this.java = List.copyOf(java);
-        this.sets = List.copyOf(sets);
+        this.sets = new ArrayList<>(sets);
     }
 
     /** Starts a node with its data in {@code folder}, and waits until it is ready. */
@@ -317,5 +317,12 @@ public final class NodeProcess implements AutoCloseable {
     /** Returns the address of metrics and health. */
     public HostPort http() {
         return httpAddress;
+    }
+
+    /** Adds or replaces a setting, {@code key=value}, for the next start. */
+    public void set(String setting) {
+        sets.removeIf(
+                earlier -> earlier.startsWith(setting.substring(0, setting.indexOf('=') + 1)));
+        sets.add(setting);
     }
 }

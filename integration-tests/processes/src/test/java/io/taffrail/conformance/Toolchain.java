@@ -207,6 +207,7 @@ enum Toolchain {
             Files.copy(ADAPTERS.resolve("names/names.mjs"), copy.resolve("names.mjs"));
             Files.copy(BENCHMARKS.resolve("bench.mjs"), copy.resolve("bench.mjs"));
             Files.copy(ADAPTERS.resolve("kafka/kafkajs.mjs"), copy.resolve("kafkajs.mjs"));
+            Files.copy(ADAPTERS.resolve("kafka/restart/main.mjs"), copy.resolve("restart.mjs"));
             Files.copy(EXAMPLES.resolve("worker/main.mjs"), copy.resolve("worker.mjs"));
             for (String script : List.of("live.js", "charts.js", "records.js")) {
                 Files.copy(

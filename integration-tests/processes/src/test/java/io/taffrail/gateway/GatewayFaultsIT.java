@@ -32,6 +32,7 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -110,6 +111,21 @@ class GatewayFaultsIT {
         admin.deleteTopics(List.of("pay")).all().get();
     }
 
+    private void assertThatFewReplicasAreReported(Admin admin) throws Exception {
+        Deadline.await(
+                "the gateways have found each other", () -> brokersAt(0) == 2 && brokersAt(1) == 2);
+        admin.createTopics(List.of(new NewTopic("_schemas", 1, (short) 2))).all().get();
+        assertThat(gateways.get(0).log() + gateways.get(1).log())
+                .contains("taffrail topic alter _schemas --replication-factor 3");
+        admin.deleteTopics(List.of("_schemas")).all().get();
+    }
+
+    private int brokersAt(int gateway) throws IOException {
+        try (Wire wire = new Wire(addresses.get(gateway))) {
+            return wire.call(ApiKeys.METADATA, 12, Map.of()).get("brokers").size();
+        }
+    }
+
     @Test
     void nothingIsLostRepeatedOrReordered() throws Exception {
         KafkaJars kafka = KafkaJars.fetch(folder.resolve("jars"), "kafka-tools");
@@ -123,6 +139,7 @@ class GatewayFaultsIT {
                 gateways.put(id, GatewayProcess.startAt(addresses.get(id), taffrail, options));
             }
             assertThatDamageIsRepaired(cluster, clients, admin);
+            assertThatFewReplicasAreReported(admin);
             admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3))).all().get();
             Path retrying =
                     Files.write(

@@ -26,7 +26,9 @@ import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
 import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -52,6 +54,7 @@ import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -66,6 +69,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("processes")
 class KafkaGatewayIT {
+    private static final HostPort METRICS = FreePorts.next();
+
     @TempDir private static Path folder;
     private static Taffrail taffrail;
     private static GatewayProcess gateway;
@@ -75,7 +80,7 @@ class KafkaGatewayIT {
     @BeforeAll
     static void start(NodeProcess node) throws Exception {
         taffrail = new Taffrail(folder, node.api());
-        gateway = GatewayProcess.start(taffrail, "--auto-create-topics");
+        gateway = GatewayProcess.start(taffrail, "--auto-create-topics", "--metrics", METRICS);
         kafka = gateway.clients();
         own = TaffrailClient.connect(node.api().toString());
     }
@@ -177,7 +182,7 @@ class KafkaGatewayIT {
     }
 
     @Test
-    void aGatewayThatIsStoppedReturnsItsLeases() throws Exception {
+    void aGatewayThatIsStoppedLeavesItsGroupsToAnother() throws Exception {
         kafka.createTopic("g-stop", 1, Map.of());
         try (GatewayProcess stopped = GatewayProcess.start(taffrail);
                 KafkaProducer<String, String> producer = stopped.clients().producer()) {
@@ -191,6 +196,14 @@ class KafkaGatewayIT {
                 stopped.running().signal("TERM");
 
                 assertThat(stopped.running().await().err()).doesNotContain("ERROR", "Exception");
+                var joined = member.groupMetadata();
+                Requests.Member same =
+                        new Requests.Member(
+                                "g-stop", joined.memberId(), null, joined.generationId());
+                try (Wire wire = new Wire(gateway.address())) {
+                    Requests.done(wire.call(ApiKeys.HEARTBEAT, 4, same.sends()));
+                    Requests.done(wire.call(ApiKeys.LEAVE_GROUP, 0, same.sends()));
+                }
                 assertThat(own.admin().describeGroup("g-stop").get().members()).isEmpty();
             } finally {
                 member.close(CloseOptions.timeout(Duration.ZERO));
@@ -230,6 +243,11 @@ class KafkaGatewayIT {
                                             line ->
                                                     line.matches(
                                                             "g-move +0 +4 +6 .*" + id + ".*")));
+            try (InputStream page =
+                    URI.create("http://" + METRICS + "/metrics").toURL().openStream()) {
+                assertThat(new String(page.readAllBytes(), UTF_8))
+                        .contains("taffrail_kafka_members 1.0", "error=\"MEMBER_ID_REQUIRED\"");
+            }
             GroupDescription group = own.admin().describeGroup("g-move").get();
             assertThat(group.members())
                     .singleElement()
@@ -351,10 +369,10 @@ class KafkaGatewayIT {
     @Test
     void aSettingThatPromisesSomethingIsRefused() {
         Map.of(
-                        "min.compaction.lag.ms",
+                        "local.retention.ms",
                         "1000",
-                        "compression.type",
-                        "gzip",
+                        "message.timestamp.before.max.ms",
+                        "1000",
                         "remote.storage.enable",
                         "true")
                 .forEach(

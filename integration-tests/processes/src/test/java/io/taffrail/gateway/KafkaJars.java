@@ -86,6 +86,9 @@ record KafkaJars(Path folder) {
                                 "offsets.topic.replication.factor=1",
                                 "offsets.topic.num.partitions=1",
                                 "group.initial.rebalance.delay.ms=0",
+                                "log.cleaner.backoff.ms=100",
+                                "log.initial.task.delay.ms=100",
+                                "log.retention.check.interval.ms=200",
                                 "auto.create.topics.enable=false"));
         Path log = home.resolve("server.log");
         assertThat(
@@ -100,6 +103,10 @@ record KafkaJars(Path folder) {
                                 .waitFor())
                 .as(Files.readString(log))
                 .isZero();
-        return start(log, "kafka.Kafka", settings);
+        return startBrokerAgain(home);
+    }
+
+    Process startBrokerAgain(Path home) throws IOException {
+        return start(home.resolve("server.log"), "kafka.Kafka", home.resolve("server.properties"));
     }
 }

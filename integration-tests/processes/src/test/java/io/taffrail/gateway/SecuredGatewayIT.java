@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.client.Credentials;
+import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Taffrail;
 import io.taffrail.node.security.SecuredNode;
+import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,6 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("processes")
 class SecuredGatewayIT {
+    private static final HostPort IN_NODE = FreePorts.next();
+
     @TempDir private static Path folder;
     private static SecuredNode node;
     private static GatewayProcess gateway;
@@ -47,7 +51,7 @@ class SecuredGatewayIT {
 
     @BeforeAll
     static void start() throws Exception {
-        node = SecuredNode.start(folder, NodeProcess.SHORT_LIVED);
+        node = SecuredNode.start(folder, NodeProcess.SHORT_LIVED, "kafka.listen=" + IN_NODE);
         node.createTopics("shop", "salaries");
         node.allow(
                 "token:shop read topic:shop",
@@ -123,6 +127,24 @@ class SecuredGatewayIT {
             stranger.subscribe(List.of("shop"));
             assertThatThrownBy(() -> KafkaClients.read(stranger, 1))
                     .isInstanceOf(GroupAuthorizationException.class);
+        }
+    }
+
+    @Test
+    void theGatewayInANodeNeverHasTheNodesIdentity() throws Exception {
+        try (Admin shop =
+                        withPassword(token("shop"))
+                                .with("bootstrap.servers", IN_NODE.toString())
+                                .admin();
+                Admin forged =
+                        withPassword("forged")
+                                .with("bootstrap.servers", IN_NODE.toString())
+                                .admin()) {
+            assertThat(shop.listTopics().names().get()).containsExactly("shop");
+            assertThatThrownBy(() -> shop.deleteTopics(List.of("shop")).all().get())
+                    .hasCauseInstanceOf(TopicAuthorizationException.class);
+            assertThatThrownBy(() -> forged.listTopics().names().get())
+                    .hasCauseInstanceOf(SaslAuthenticationException.class);
         }
     }
 

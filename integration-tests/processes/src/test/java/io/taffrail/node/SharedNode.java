@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node;
 
+import io.taffrail.model.HostPort;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -31,11 +32,15 @@ public final class SharedNode implements ParameterResolver {
      */
     public static final int COLLECTOR_PORT = FreePorts.next().port();
 
+    /** Address for Kafka's clients. */
+    public static final HostPort KAFKA = FreePorts.next();
+
     private static final List<String> JVM_OPTIONS =
             JavaCommand.shortLived("-Xmx160m", "-XX:+ExitOnOutOfMemoryError");
     private static final List<String> SETTINGS =
             List.of(
                     "disk.reserve.bytes=0",
+                    "kafka.listen=" + KAFKA,
                     "api.max.request.bytes=" + MAX_REQUEST_BYTES,
                     "traces.endpoint=http://127.0.0.1:" + COLLECTOR_PORT,
                     "traces.ratio=0");

@@ -43,6 +43,7 @@ final class Bench implements AutoCloseable {
     private final List<NodeAddresses> addresses;
     private final List<Process> nodes = new ArrayList<>();
     private final Optional<HostPort> gatewayAddress;
+    private final List<HostPort> kafkaAddresses = new ArrayList<>();
 
     /** Nodes, and the gateway if there is one. */
     private final List<Process> servers = new ArrayList<>();
@@ -76,6 +77,12 @@ final class Bench implements AutoCloseable {
                     product.node(id, addresses, home, cluster.slowDisk)
                             .redirectErrorStream(true)
                             .redirectOutput(home.resolve("server.log").toFile()));
+            if (product == Product.KAFKA_LISTEN) {
+                kafkaAddresses.add(FreePorts.next());
+                commands.get(id)
+                        .environment()
+                        .put("TAFFRAIL_KAFKA_LISTEN", kafkaAddresses.get(id).toString());
+            }
         }
         product.connect(bootstrap()).close(); // loads classes of the client before the time runs
         long startNanos = System.nanoTime();
@@ -154,6 +161,9 @@ final class Bench implements AutoCloseable {
     }
 
     String bootstrap() {
+        if (!kafkaAddresses.isEmpty()) {
+            return kafkaAddresses.stream().map(HostPort::toString).collect(Collectors.joining(","));
+        }
         return gatewayAddress.map(HostPort::toString).orElseGet(this::brokers);
     }
 

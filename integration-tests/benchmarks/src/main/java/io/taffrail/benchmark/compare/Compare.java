@@ -83,6 +83,11 @@ public final class Compare implements Callable<Integer> {
             description = "Use Taffrail through its Kafka gateway, with Kafka's client.")
     private boolean gateway;
 
+    @Option(
+            names = "--kafka-listen",
+            description = "Use Taffrail through kafka.listen, with Kafka's client.")
+    private boolean kafkaListen;
+
     @ArgGroup private Peer peer = new Peer();
 
     /** Alternatives to Kafka. */
@@ -168,7 +173,8 @@ public final class Compare implements Callable<Integer> {
     }
 
     private List<Product> products() {
-        Product own = gateway ? Product.GATEWAY : Product.TAFFRAIL;
+        Product own =
+                gateway ? Product.GATEWAY : kafkaListen ? Product.KAFKA_LISTEN : Product.TAFFRAIL;
         if (peer.build != null) {
             return List.of(own, Product.OTHER_BUILD);
         }

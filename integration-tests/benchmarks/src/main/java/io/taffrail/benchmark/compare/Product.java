@@ -58,6 +58,25 @@ enum Product {
         }
     },
 
+    /** Nodes that serve Kafka's protocol, with Kafka's client. */
+    KAFKA_LISTEN("Taffrail with kafka.listen") {
+        @Override
+        Client connect(String bootstrap) {
+            return GATEWAY.connect(bootstrap);
+        }
+
+        @Override
+        ProcessBuilder node(int id, List<NodeAddresses> all, Path folder, boolean slowDisk)
+                throws IOException, InterruptedException {
+            return TAFFRAIL.node(id, all, folder, slowDisk);
+        }
+
+        @Override
+        String settings() {
+            return TAFFRAIL.settings() + " and kafka.listen, and with Kafka's client";
+        }
+    },
+
     /** Nodes of another build. */
     OTHER_BUILD("other build") {
         @Override

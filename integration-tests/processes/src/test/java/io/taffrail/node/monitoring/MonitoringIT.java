@@ -13,6 +13,7 @@ import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.Position;
+import io.taffrail.gateway.Wire;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.load.NodeChannel;
@@ -29,6 +30,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,6 +75,9 @@ class MonitoringIT {
             commit(channel);
             assertThatThrownBy(() -> channel.log().append(to("not-monitored")))
                     .hasMessageContaining("not-monitored");
+        }
+        try (Wire kafka = new Wire(SharedNode.KAFKA)) {
+            kafka.call(ApiKeys.DESCRIBE_ACLS, 1, Wire.fields());
         }
         assertThat(NodeFigures.afterCollection(node).heapBytes()).isPositive();
         Deadline.await(

@@ -1,0 +1,8 @@
+module restart
+
+go 1.26.0
+
+require (
+	github.com/IBM/sarama v1.62.0
+	github.com/segmentio/kafka-go v0.4.51
+)
