@@ -105,7 +105,7 @@ final class GroupDescriptions {
         return summary.setKind(GroupKind.GROUP_KIND_LEASED)
                 .setState(state(report.get()))
                 .setLeaseHolder(entry.lease().orElseThrow().holder())
-                .setLeaseHandedOver(entry.lease().orElseThrow().handover().isPresent())
+                .setLeaseHandedOver(entry.lease().orElseThrow().isLeft())
                 .setLeaseProtocol(report.get().protocol())
                 .build();
     }

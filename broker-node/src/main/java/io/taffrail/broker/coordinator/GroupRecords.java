@@ -13,7 +13,6 @@ import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.GroupEntry;
 import io.taffrail.broker.group.GroupLease;
 import io.taffrail.broker.group.GroupRecord;
-import io.taffrail.broker.group.Handover;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.UnknownFields;
 import io.taffrail.broker.group.WriterEntry;
@@ -124,7 +123,9 @@ final class GroupRecords {
                 .setHolder(lease.holder())
                 .setProtocol(lease.protocol())
                 .setHandover(GroupTranslator.stateOf(lease.handover()))
-                .setHandoverMs(lease.handover().map(Handover::waitMs).orElse(0))
+                .setHandoverMs(lease.handover().waitMs())
+                .setHandoverVersion(lease.handover().version())
+                .setLeft(lease.isLeft())
                 .build();
     }
 
@@ -204,7 +205,9 @@ final class GroupRecords {
                 stored.getNumber(),
                 stored.getHolder(),
                 stored.getProtocol(),
-                GroupTranslator.toHandover(stored.getHandover(), stored.getHandoverMs()));
+                GroupTranslator.toHandover(
+                        stored.getHandover(), stored.getHandoverMs(), stored.getHandoverVersion()),
+                stored.getLeft());
     }
 
     private static Claim claim(StoredClaim stored) {

@@ -172,17 +172,18 @@ final class GroupTranslator {
                         request.getRebalancing(),
                         request.getMembersCount(),
                         request.getMembersList().stream().map(GroupTranslator::toModel).toList()),
-                toHandover(request.getHandover(), request.getHandoverMs()));
+                toHandover(
+                        request.getHandover(),
+                        request.getHandoverMs(),
+                        request.getHandoverVersion()));
     }
 
-    static Optional<Handover> toHandover(ByteString state, int waitMs) {
-        return unlessEmpty(state.toString(StandardCharsets.ISO_8859_1))
-                .map(text -> new Handover(text, waitMs));
+    static Handover toHandover(ByteString state, int waitMs, long version) {
+        return new Handover(state.toString(StandardCharsets.ISO_8859_1), waitMs, version);
     }
 
-    static ByteString stateOf(Optional<Handover> handover) {
-        return ByteString.copyFrom(
-                handover.map(Handover::state).orElse(""), StandardCharsets.ISO_8859_1);
+    static ByteString stateOf(Handover handover) {
+        return ByteString.copyFrom(handover.state(), StandardCharsets.ISO_8859_1);
     }
 
     static Event.DeletePositions toModel(DeleteGroupOffsetsRequest request) {

@@ -71,11 +71,11 @@ public sealed interface Event {
             long number,
             boolean releases,
             LeaseReport report,
-            Optional<Handover> handover)
+            Handover handover)
             implements Event {
         public Lease(
                 String groupId, String holder, long number, boolean releases, LeaseReport report) {
-            this(groupId, holder, number, releases, report, Optional.empty());
+            this(groupId, holder, number, releases, report, Handover.NONE);
         }
     }
 

@@ -22,37 +22,66 @@ final class Leases {
             return event.releases() ? Reply.Leased.NONE : new Reply.Refused(lost(event.groupId()));
         }
         if (present.isPresent()
-                && present.get().handover().isEmpty()
+                && !present.get().isLeft()
                 && !present.get().holder().equals(event.holder())) {
             return new Reply.Refused(taken(draft, event.groupId(), present.get()));
         }
         if (event.releases()) {
-            present.ifPresent(lease -> release(draft, event, lease));
+            present.ifPresent(
+                    lease ->
+                            leave(
+                                    draft,
+                                    event.groupId(),
+                                    withHandover(draft, event, lease),
+                                    event.report()));
             return Reply.Leased.NONE;
         }
         if (event.number() == 0) {
             return take(draft, event);
         }
-        renew(draft, event, draft.timeouts().leaseMs());
+        if (event.handover().version() > present.orElseThrow().handover().version()) {
+            store(draft, event.groupId(), withHandover(draft, event, present.orElseThrow()));
+        }
+        renew(draft, event.groupId(), event.report(), draft.timeouts().leaseMs());
         return new Reply.Leased(event.number(), draft.timeouts().leaseMs());
     }
 
-    private static void release(Draft draft, Event.Lease event, GroupLease lease) {
-        String groupId = event.groupId();
-        GroupLease left =
-                new GroupLease(
-                        lease.number(),
-                        lease.holder(),
-                        event.report().protocol(),
-                        event.handover());
-        if (event.handover().isEmpty()
-                || draft.metadata().featureLevel() < FeatureLevel.KAFKA_GROUPS
-                || Growth.ofStored(draft, groupId, left.handoverBytes()).isPresent()) {
+    /** Replaces the state for the next holder. It leaves half of the stored bytes to positions. */
+    private static GroupLease withHandover(Draft draft, Event.Lease event, GroupLease lease) {
+        if (draft.metadata().featureLevel() < FeatureLevel.KAFKA_GROUPS) {
+            return lease;
+        }
+        Handover sent = event.handover();
+        int growth = sent.state().length() - lease.handoverBytes();
+        boolean fits =
+                growth <= 0
+                        || draft.storedBytesOfBroker() + growth <= draft.limits().storedBytes() / 2;
+        return new GroupLease(
+                lease.number(),
+                lease.holder(),
+                event.report().protocol(),
+                fits ? sent : new Handover("", 0, sent.version()),
+                false);
+    }
+
+    /** Fences the holder. The group waits once for another one, if there is a state to continue. */
+    private static void leave(Draft draft, String groupId, GroupLease lease, LeaseReport report) {
+        if (lease.isLeft() || lease.handover().isEmpty()) {
             end(draft, groupId);
             return;
         }
-        draft.put(groupId, draft.table().group(groupId).orElseThrow().leased(left));
-        renew(draft, event, left.timeoutMs(draft.timeouts()));
+        store(
+                draft,
+                groupId,
+                new GroupLease(
+                        lease.number(), lease.holder(), lease.protocol(), lease.handover(), true));
+        renew(draft, groupId, report, lease.handover().waitMs());
+    }
+
+    private static void store(Draft draft, String groupId, GroupLease lease) {
+        if (!of(draft, groupId).equals(Optional.of(lease))) {
+            draft.put(groupId, draft.table().group(groupId).orElseThrow().leased(lease));
+        }
     }
 
     private static Reply take(Draft draft, Event.Lease event) {
@@ -71,31 +100,40 @@ final class Leases {
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
         }
-        Optional<Handover> handover = of(draft, groupId).flatMap(GroupLease::handover);
+        Handover handover = of(draft, groupId).map(GroupLease::handover).orElse(Handover.NONE);
         GroupLease lease =
-                new GroupLease(draft.nextGrant(), event.holder(), event.report().protocol());
+                new GroupLease(
+                        draft.nextGrant(),
+                        event.holder(),
+                        event.report().protocol(),
+                        new Handover(handover.state(), handover.waitMs(), 0),
+                        false);
         draft.create(groupId, OptionalLong.empty());
-        draft.put(groupId, draft.table().group(groupId).orElseThrow().leased(lease));
-        renew(draft, event, draft.timeouts().leaseMs());
+        store(draft, groupId, lease);
+        renew(draft, groupId, event.report(), draft.timeouts().leaseMs());
         return new Reply.Leased(lease.number(), draft.timeouts().leaseMs(), handover);
     }
 
     /** Renews a lease, also if there is no room for its members, which are only shown. */
-    private static void renew(Draft draft, Event.Lease event, long timeoutMs) {
-        Renewal renewal = Renewal.of(event.report(), draft.now(), timeoutMs);
-        if (Growth.ofLease(draft, event.groupId(), renewal.bytes()).isPresent()) {
-            renewal = Renewal.of(event.report().withoutMembers(), draft.now(), timeoutMs);
+    private static void renew(Draft draft, String groupId, LeaseReport report, long timeoutMs) {
+        Renewal renewal = Renewal.of(report, draft.now(), timeoutMs);
+        if (Growth.ofLease(draft, groupId, renewal.bytes()).isPresent()) {
+            renewal = Renewal.of(report.withoutMembers(), draft.now(), timeoutMs);
         }
-        draft.put(event.groupId(), renewal);
+        draft.put(groupId, renewal);
     }
 
-    /** Ends the leases that were not renewed in time. */
+    /** Fences the holders that have not renewed in time. */
     static void expire(Draft draft) {
         draft.renewals()
                 .forEach(
                         (groupId, renewal) -> {
                             if (draft.now().ms() >= renewal.deadlineMs()) {
-                                end(draft, groupId);
+                                leave(
+                                        draft,
+                                        groupId,
+                                        of(draft, groupId).orElseThrow(),
+                                        renewal.report());
                             }
                         });
     }
@@ -137,9 +175,7 @@ final class Leases {
     }
 
     private static boolean isPresent(Optional<GroupLease> lease, long number) {
-        return lease.isPresent()
-                && lease.get().number() == number
-                && lease.get().handover().isEmpty();
+        return lease.isPresent() && lease.get().number() == number && !lease.get().isLeft();
     }
 
     private static LogFailure lost(String groupId) {

@@ -11,6 +11,7 @@ import io.taffrail.broker.group.GroupEntry;
 import io.taffrail.broker.group.GroupLease;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.GroupStart;
+import io.taffrail.broker.group.Handover;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.UnknownFields;
 import io.taffrail.model.LogPosition;
@@ -60,7 +61,12 @@ class GroupRecordsTest {
                                         OptionalLong.of(7),
                                         List.of("orders"),
                                         Optional.of(
-                                                new GroupLease(1L << 32, "gateway-1", "consumer")),
+                                                new GroupLease(
+                                                        1L << 32,
+                                                        "gateway-1",
+                                                        "consumer",
+                                                        new Handover("\0ÿ", 45_000, 3),
+                                                        true)),
                                         UnknownFields.NONE)));
         GroupRecord owned = claim(new LogPosition(5, OptionalInt.of(2)), Optional.empty());
         GroupRecord starting =

@@ -246,7 +246,7 @@ class LeasesTest {
 
     private long handOver(Handover state) {
         long lease = take("a");
-        assertThat(group.ask(new Event.Lease(GROUP, "a", lease, true, REPORT, Optional.of(state))))
+        assertThat(group.ask(new Event.Lease(GROUP, "a", lease, true, REPORT, state)))
                 .isEqualTo(Reply.Leased.NONE);
         return lease;
     }
@@ -254,7 +254,7 @@ class LeasesTest {
     @Test
     void aHandoverProtectsTheGroupAndReachesOneNextHolder() {
         group.featureLevel(FeatureLevel.KAFKA_GROUPS);
-        Handover state = new Handover("members", 45_000);
+        Handover state = new Handover("members", 45_000, 1);
         long former = handOver(state);
         group.failOver();
         group.pass(state.waitMs() - 1);
@@ -262,15 +262,67 @@ class LeasesTest {
         assertThat(release("a", former)).isEqualTo(Reply.Leased.NONE);
         assertThat(commit(former, 1)).contains(LogError.GRANT_LOST);
         assertThat(commit(0, 1)).contains(LogError.GROUP_NOT_EMPTY);
-        assertThat(((Reply.Leased) ask("b", 0)).handover()).contains(state);
+        assertThat(((Reply.Leased) ask("b", 0)).handover()).isEqualTo(state);
         assertThat(error(ask("a", 0))).isEqualTo(LogError.MEMBER_EXISTS);
-        assertThat(((Reply.Leased) ask("b", 0)).handover()).isEmpty();
+        assertThat(inherited("b")).as("after its crash").isEqualTo(state.state());
+    }
+
+    private void store(long lease, String state, long version) {
+        assertThat(
+                        group.ask(
+                                new Event.Lease(
+                                        GROUP,
+                                        "a",
+                                        lease,
+                                        false,
+                                        REPORT,
+                                        new Handover(state, 45_000, version))))
+                .isEqualTo(new Reply.Leased(lease, TIMEOUT_MS));
+    }
+
+    private String inherited(String holder) {
+        return ((Reply.Leased) ask(holder, 0)).handover().state();
+    }
+
+    @Test
+    void theNewestStateOutlastsHoldersThatFallSilent() {
+        group.featureLevel(FeatureLevel.KAFKA_GROUPS);
+        long lease = take("a");
+        store(lease, "newer", 2);
+        group.failOver();
+        store(lease, "overtaken", 1);
+        store(lease, "", 0);
+        assertThat(error(ask("b", 0))).isEqualTo(LogError.MEMBER_EXISTS);
+
+        group.pass(TIMEOUT_MS);
+        assertThat(commit(lease, 1)).contains(LogError.GRANT_LOST);
+        assertThat(inherited("b")).isEqualTo("newer");
+        group.pass(TIMEOUT_MS);
+        assertThat(inherited("a")).isEqualTo("newer");
+
+        store(take("a"), "of the next lease", 1);
+        assertThat(inherited("a")).isEqualTo("of the next lease");
+        assertThat(release("a", take("a"))).isEqualTo(Reply.Leased.NONE);
+        assertThat(inherited("b")).isEmpty();
+    }
+
+    @Test
+    void aStateWithoutRoomLeavesNoEarlierOne() {
+        group.featureLevel(FeatureLevel.KAFKA_GROUPS);
+        GroupLimits limits = new GroupLimits(1 << 20);
+        long lease = take("a");
+        store(lease, "small", 1);
+        group.room = new Room(limits, limits.storedBytes() / 2, 0, 0);
+
+        store(lease, "a larger one", 2);
+
+        assertThat(inherited("a")).isEmpty();
     }
 
     @Test
     void aHandoverEndsWithItsTime() {
         group.featureLevel(FeatureLevel.KAFKA_GROUPS);
-        handOver(new Handover("members", 45_000));
+        handOver(new Handover("members", 45_000, 1));
         group.pass(45_000);
         assertThat(commit(0, 1)).isEmpty();
     }
@@ -278,8 +330,8 @@ class LeasesTest {
     @Test
     void aHandoverNeedsItsFeatureLevel() {
         group.featureLevel(FeatureLevel.KAFKA_GROUPS - 1);
-        handOver(new Handover("members", 45_000));
-        assertThat(((Reply.Leased) ask("b", 0)).handover()).isEmpty();
+        handOver(new Handover("members", 45_000, 1));
+        assertThat(inherited("b")).isEmpty();
     }
 
     @Test

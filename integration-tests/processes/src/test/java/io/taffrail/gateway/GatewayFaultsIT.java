@@ -220,6 +220,7 @@ class GatewayFaultsIT {
 
     private void check(List<JsonNode> acknowledged, KafkaClients clients) throws Exception {
         assertThat(events("producer", "producer_send_error")).isEmpty();
+        assertThat(events("consumer", "partitions_assigned")).as("generations").hasSize(1);
         try (KafkaConsumer<String, String> reader = clients.consumer()) {
             reader.assign(
                     IntStream.range(0, PARTITIONS)

@@ -37,12 +37,16 @@ import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -265,6 +269,44 @@ class KafkaListenIT {
                                 .requireDone()
                                 .out())
                 .contains("unread");
+    }
+
+    @Test
+    void aCrashKeepsTheGenerationAndTheLatestStaticMember() throws Exception {
+        Member outside = new Member("crashed", "", "instance", -1);
+        List<Member> processes = new ArrayList<>();
+        for (int i = 0; i < 2; i++) {
+            processes.add(
+                    outside.after(done(wire.call(ApiKeys.JOIN_GROUP, 5, join(outside, "any")))));
+            done(wire.call(ApiKeys.SYNC_GROUP, 5, sync(processes.get(i))));
+        }
+
+        node.kill();
+        assertThat(node.log()).doesNotContain("ERROR");
+        node.start();
+        disconnect();
+        connect();
+
+        done(wire.call(ApiKeys.HEARTBEAT, 4, processes.get(1).sends()));
+        assertThat(error(wire.call(ApiKeys.HEARTBEAT, 4, processes.get(0).sends())))
+                .isEqualTo(Errors.FENCED_INSTANCE_ID);
+    }
+
+    @Test
+    void anOutageLongerThanLeaseAndSessionKeepsTheGeneration() throws Exception {
+        Member outside = Member.outside("paused");
+        Map<String, Object> join = new HashMap<>(join(outside, "any"));
+        assertThat(join.put("session_timeout_ms", 6_000)).isNotNull();
+        Member member = outside.after(done(wire.call(ApiKeys.JOIN_GROUP, 3, join)));
+        done(wire.call(ApiKeys.SYNC_GROUP, 5, sync(member)));
+
+        node.signal("STOP");
+        TimeUnit.SECONDS.sleep(7);
+        node.signal("CONT");
+
+        Deadline.await(
+                "the member is still known",
+                () -> error(wire.call(ApiKeys.HEARTBEAT, 4, member.sends())) == Errors.NONE);
     }
 
     @Test

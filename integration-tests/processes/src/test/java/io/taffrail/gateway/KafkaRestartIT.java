@@ -229,7 +229,7 @@ class KafkaRestartIT {
                 awaitRecords(count.get() + 30);
                 assertThat(node.terminate()).isZero();
                 assertThat(node.process().log())
-                        .doesNotContain("ERROR", "will join again", "may be lost");
+                        .doesNotContain("ERROR", "its members will", "may be lost");
                 node.start();
             }
             try (Wire wire = new Wire(addresses.get(0))) {

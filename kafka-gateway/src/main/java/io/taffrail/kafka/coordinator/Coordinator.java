@@ -43,9 +43,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Coordinator of the groups whose members join at this gateway. It holds the cluster's lease of
- * each group while that has members, so two gateways never both commit for it. A gateway that stops
- * leaves the members with the lease. After a failure they join again. Thread-safe; all state
- * belongs to one thread, which also completes the futures.
+ * each group while that has members, so two gateways never both commit for it. The members are
+ * stored with the lease, so they outlast a gateway. Thread-safe; all state belongs to one thread,
+ * which also completes the futures.
  */
 public final class Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
@@ -60,6 +60,11 @@ public final class Coordinator {
 
     private final ScheduledExecutorService thread;
     private final Map<String, HostedGroup> groups = new HashMap<>();
+
+    /**
+     * Releases in flight. A new lease waits for them, or it would inherit members that have left.
+     */
+    private final Map<String, CompletableFuture<Void>> releases = new HashMap<>();
 
     /** Memory of all groups at the last tick, plus what has arrived since. */
     private long bytes;
@@ -160,7 +165,8 @@ public final class Coordinator {
 
     /** Takes or renews the lease in a caller's name, which admits its principal. */
     private CompletableFuture<Void> take(HostedGroup group, Caller caller) {
-        return leases.take(group, caller, nowMs())
+        return releases.getOrDefault(group.id, completedFuture(null))
+                .thenCompose(released -> leases.take(group, caller, nowMs()))
                 .thenAccept(
                         former -> {
                             group.admitted.put(caller.principal(), caller);
@@ -182,7 +188,7 @@ public final class Coordinator {
 
     /**
      * Completes with NONE if this gateway may answer for a group's members. Takes a group that
-     * another one has handed over.
+     * another one has left, or that this one had before a crash.
      */
     private CompletableFuture<Verdict> locate(Caller caller, String groupId) {
         HostedGroup group = groups.get(groupId);
@@ -212,14 +218,12 @@ public final class Coordinator {
         if (stopped || groups.containsKey(groupId)) {
             return locate(caller, groupId);
         }
-        if (stored.getLeaseHandedOver()) {
+        if (stored.getLeaseHandedOver() || stored.getLeaseHolder().equals(leases.holder())) {
             return take(groups.computeIfAbsent(groupId, HostedGroup::new), caller)
                     .thenCompose(done -> locate(caller, groupId));
         }
-        boolean isElsewhere =
-                !stored.getLeaseHolder().isEmpty()
-                        && !stored.getLeaseHolder().equals(leases.holder());
-        return completedFuture(isElsewhere ? Verdict.NOT_COORDINATOR : Verdict.NONE);
+        return completedFuture(
+                stored.getLeaseHolder().isEmpty() ? Verdict.NONE : Verdict.NOT_COORDINATOR);
     }
 
     private static Verdict verdictOf(LogFailure failure) {
@@ -298,8 +302,18 @@ public final class Coordinator {
                     CompletableFuture<SyncAnswer> answer = new CompletableFuture<>();
                     membersOf(groupId, caller, sender)
                             .sync(nowMs(), sender, generation, assignments, answer::complete);
-                    return answer;
+                    HostedGroup group = groups.get(groupId);
+                    return answer.thenComposeAsync(
+                            given -> onceStored(group, caller, given), thread);
                 });
+    }
+
+    /** Withholds an assignment until no later holder can continue with an earlier one. */
+    private CompletableFuture<SyncAnswer> onceStored(
+            HostedGroup group, Caller caller, SyncAnswer answer) {
+        return answer.verdict() == Verdict.NONE
+                ? leases.store(group, caller.on(thread)).thenApply(done -> answer)
+                : completedFuture(answer);
     }
 
     public CompletableFuture<Verdict> heartbeat(
@@ -441,8 +455,12 @@ public final class Coordinator {
     }
 
     private void tick(HostedGroup group, long nowMs) {
+        int sizeBefore = group.members.size();
         group.members.tick(nowMs);
-        if (group.members.isUnused()) {
+        if (nowMs >= group.leaseEndMs && group.members.size() < sizeBefore) {
+            // Their heartbeats were refused, so they continue from the stored state.
+            dissolve(group);
+        } else if (group.members.isUnused()) {
             var unused = release(group);
         } else if (!group.renewing
                 && (nowMs >= group.renewalMs || group.members.state() != group.reported)) {
@@ -470,7 +488,7 @@ public final class Coordinator {
             case GRANT_LOST, MEMBER_EXISTS, WRONG_GROUP_KIND -> {
                 if (groups.get(group.id) == group) {
                     LOG.warn(
-                            "the lease of group {} could not be renewed in time; its members will join again",
+                            "the lease of group {} could not be renewed in time; its members will look for their coordinator again",
                             PlainText.line(group.id));
                 }
                 dissolve(group);
@@ -482,7 +500,7 @@ public final class Coordinator {
                     dissolve(group);
                 }
             }
-            default -> {} // tried again until all sessions have ended
+            default -> {} // tried again until a session has ended
         }
     }
 
@@ -493,7 +511,9 @@ public final class Coordinator {
 
     private CompletableFuture<Void> release(HostedGroup group) {
         dissolve(group);
-        return leases.release(group);
+        CompletableFuture<Void> released = leases.release(group);
+        releases.put(group.id, released);
+        return released.thenRun(() -> releases.remove(group.id, released));
     }
 
     /** Leaves all groups to other gateways, and takes no more. */

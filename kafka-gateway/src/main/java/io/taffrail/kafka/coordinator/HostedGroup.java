@@ -26,6 +26,10 @@ final class HostedGroup {
     /** Completes when the commits in flight are answered. Never fails. */
     CompletableFuture<?> commits = CompletableFuture.completedFuture(null);
 
+    /** Completes when the cluster has stored the members as of {@link #storedRevision}. */
+    CompletableFuture<?> stored = CompletableFuture.completedFuture(null);
+
+    long storedRevision;
     long lease; // 0 until it is granted
     long leaseEndMs;
     long renewalMs;

@@ -64,19 +64,7 @@ record Leases(String holder, Function<GroupView, List<LeasedMember>> report) {
      * fails, because a lease also ends by itself.
      */
     CompletableFuture<Void> release(HostedGroup group) {
-        LeaseGroupRequest.Builder request = requestFor(group).setRelease(true);
-        GroupView view = group.members.view();
-        ByteString state = Handovers.write(view);
-        if (state.size() > Handovers.MAX_BYTES) {
-            LOG.warn(
-                    "group {} is too large to be handed over; its members will join again",
-                    PlainText.line(group.id));
-        } else {
-            view.members().stream()
-                    .mapToInt(member -> member.terms().sessionTimeoutMs())
-                    .max()
-                    .ifPresent(longestMs -> request.setHandover(state).setHandoverMs(longestMs));
-        }
+        LeaseGroupRequest.Builder request = requestWithHandover(group).setRelease(true);
         return group.commits
                 .thenCompose(
                         done ->
@@ -85,6 +73,37 @@ record Leases(String holder, Function<GroupView, List<LeasedMember>> report) {
                                                 GroupServiceGrpc.getLeaseGroupMethod(),
                                                 request.build()))
                 .handle((response, thrown) -> null);
+    }
+
+    /** Completes when the next holder would get the present assignments, also after a crash. */
+    CompletableFuture<?> store(HostedGroup group, Caller caller) {
+        if (group.storedRevision != group.members.revision()
+                || group.stored.isCompletedExceptionally()) {
+            group.storedRevision = group.members.revision();
+            group.stored =
+                    caller.callPatiently(
+                            GroupServiceGrpc.getLeaseGroupMethod(),
+                            requestWithHandover(group).build());
+        }
+        return group.stored;
+    }
+
+    private LeaseGroupRequest.Builder requestWithHandover(HostedGroup group) {
+        LeaseGroupRequest.Builder request =
+                requestFor(group).setHandoverVersion(group.members.revision());
+        GroupView view = group.members.view();
+        ByteString state = Handovers.write(view);
+        if (state.size() > Handovers.MAX_BYTES) {
+            LOG.warn(
+                    "group {} is too large to be stored; its members will join again if this process ends",
+                    PlainText.line(group.id));
+        } else {
+            view.members().stream()
+                    .mapToInt(member -> member.terms().sessionTimeoutMs())
+                    .max()
+                    .ifPresent(longestMs -> request.setHandover(state).setHandoverMs(longestMs));
+        }
+        return request;
     }
 
     private LeaseGroupRequest.Builder requestFor(HostedGroup group) {

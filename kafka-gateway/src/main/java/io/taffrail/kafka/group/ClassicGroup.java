@@ -41,6 +41,7 @@ public final class ClassicGroup {
 
     private State state = State.EMPTY;
     private int generation;
+    private long revision;
     private String protocolType = "";
     private String protocol = "";
     private String leaderId = "";
@@ -132,6 +133,7 @@ public final class ClassicGroup {
         members.remove(old);
         members.add(member);
         member.assignment = old.assignment;
+        revision++;
         member.synced = true;
         String formerLeaderId = leaderId;
         if (old.id().equals(leaderId)) {
@@ -234,6 +236,7 @@ public final class ClassicGroup {
             sendAssignment(nowMs, member);
         } else if (member.id().equals(leaderId)) {
             state = State.STABLE;
+            revision++;
             for (Member each : members.all()) {
                 each.assignment = assignments.getOrDefault(each.id(), ByteString.EMPTY);
                 sendAssignment(nowMs, each);
@@ -358,6 +361,11 @@ public final class ClassicGroup {
 
     public boolean has(Identity sender) {
         return members.check(sender) == Verdict.NONE;
+    }
+
+    /** Returns a number that rises whenever assignments or their owners change. */
+    public long revision() {
+        return revision;
     }
 
     public int size() {
