@@ -225,10 +225,13 @@ final class AppendLane {
         }
     }
 
-    /** Returns whether to try again. A token may be replaced, and a deleted topic created again. */
+    /**
+     * Returns whether to try again. The gateway's token may be replaced, and a deleted topic
+     * created again.
+     */
     private boolean mayPass(LogFailure failure) {
         return Failures.isOfRoute(failure)
-                || failure.error() == LogError.BAD_CREDENTIALS
+                || (failure.error() == LogError.BAD_CREDENTIALS && !appends.hasClientsToken())
                 || (failure.error() == LogError.UNKNOWN_TOPIC && opened != null);
     }
 

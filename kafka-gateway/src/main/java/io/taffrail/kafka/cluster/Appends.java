@@ -111,6 +111,10 @@ public final class Appends implements AutoCloseable {
         }
     }
 
+    boolean hasClientsToken() {
+        return !caller.principal().isEmpty();
+    }
+
     Executor after(long delayMs) {
         return caller.after(delayMs);
     }

@@ -17,9 +17,12 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class SaslAuthenticateHandler {
     /** Lifetime of a token that a broker accepts although it has expired by this clock. */
-    private static final long SHORTEST_LIFETIME_MS = 5_000;
+    private static final long SKEWED_LIFETIME_MS = 5_000;
 
-    /** Time before the expiry at which a session ends, so that its last writes are answered. */
+    /**
+     * Time before the expiry at which a client should send its next token, so that its last writes
+     * are answered.
+     */
     private static final long MARGIN_MS = 2_000;
 
     private SaslAuthenticateHandler() {}
@@ -61,20 +64,24 @@ final class SaslAuthenticateHandler {
         if (!before.isEmpty() && !before.equals(caller.principal())) {
             return refuse(call, "a connection cannot change its principal");
         }
-        long lifetimeMs =
-                expiryMs.isPresent()
-                        ? Math.max(
-                                SHORTEST_LIFETIME_MS,
-                                expiryMs.getAsLong() - MARGIN_MS - System.currentTimeMillis())
-                        : 0;
+        long nowMs = System.currentTimeMillis();
+        long lifetimeMs = expiryMs.isPresent() ? lifetimeMs(expiryMs.getAsLong() - nowMs) : 0;
         if (!call.isAbandoned()) {
             call.session.authenticate(
-                    caller,
-                    lifetimeMs == 0 ? Long.MAX_VALUE : System.currentTimeMillis() + lifetimeMs);
+                    caller, Math.max(expiryMs.orElse(Long.MAX_VALUE), nowMs + lifetimeMs));
         }
         return new SaslAuthenticateResponseData()
                 .setErrorMessage(null)
                 .setSessionLifetimeMs(lifetimeMs);
+    }
+
+    /**
+     * Returns the time in which a client must send its next token. Never 0, which means no limit.
+     */
+    static long lifetimeMs(long remainingMs) {
+        return remainingMs <= 0
+                ? SKEWED_LIFETIME_MS
+                : remainingMs - Math.min(MARGIN_MS, remainingMs / 2);
     }
 
     private static SaslAuthenticateResponseData refuse(Call call, String why) {
