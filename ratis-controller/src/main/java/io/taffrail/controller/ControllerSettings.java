@@ -25,7 +25,7 @@ import java.util.Optional;
  *     the log
  * @param defaultPartitions number of partitions of a topic, if the request does not set it
  * @param defaultReplicationFactor replication factor of a topic, if the request does not set it; 0
- *     means three, or the number of living brokers if there are fewer
+ *     means three, or the number of brokers if there are fewer
  * @param sessionTimeout silence of a broker after which it is fenced (P6)
  * @param shortGrace time until a broker whose process is gone is fenced (P6)
  * @param snapshotThresholdEntries number of log entries between two snapshots

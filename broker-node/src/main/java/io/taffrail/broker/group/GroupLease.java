@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
-
 /**
  * Stored lease of a group (G19).
  *

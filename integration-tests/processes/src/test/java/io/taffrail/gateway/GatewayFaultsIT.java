@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
@@ -191,6 +192,12 @@ class GatewayFaultsIT {
                 leader.kill();
                 if (round == 0) {
                     awaitProgress(client);
+                    admin.createTopics(
+                                    List.of(
+                                            new NewTopic(
+                                                    "meanwhile", Optional.of(1), Optional.empty())))
+                            .all()
+                            .get();
                 } // later, both fail together
                 gateways.get(coordinator).close();
                 awaitProgress(client);
@@ -200,6 +207,17 @@ class GatewayFaultsIT {
                         GatewayProcess.startAt(addresses.get(coordinator), taffrail, options));
                 awaitProgress(client);
             }
+            Deadline.await(
+                    "the topic from the outage has three replicas in sync",
+                    () ->
+                            client.admin()
+                                            .describeTopic("meanwhile")
+                                            .get()
+                                            .partitions()
+                                            .get(0)
+                                            .isr()
+                                            .size()
+                                    == 3);
             tools.get(0).toHandle().destroy();
             tools.get(0).waitFor();
             List<JsonNode> acknowledged = events("producer", "producer_send_success");

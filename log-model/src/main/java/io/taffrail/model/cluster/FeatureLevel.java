@@ -84,6 +84,9 @@ public final class FeatureLevel {
     /** Level at which brokers register an address for Kafka's clients. */
     public static final int KAFKA_ENDPOINTS = 4;
 
+    /** Level at which a new partition gets all its replicas while some brokers are down. */
+    public static final int ABSENT_REPLICAS = 4;
+
     /** Highest level that this software supports. */
     public static final int MAX = 4;
 

@@ -288,11 +288,15 @@ public final class MetadataImage {
     }
 
     /**
-     * Returns the replicas of a new topic. A configured 0 means three, or the number of active
-     * brokers if there are fewer.
+     * Returns the replicas of a new topic. A configured 0 means three, or the number of brokers if
+     * there are fewer.
      */
     public int defaultReplicationFactor(int configured) {
-        int active = (int) brokers().stream().filter(BrokerEntry::active).count();
-        return configured > 0 ? configured : Math.max(1, Math.min(3, active));
+        boolean countsAbsent = featureLevel() >= FeatureLevel.ABSENT_REPLICAS;
+        long count =
+                brokers().stream()
+                        .filter(each -> each.active() || (countsAbsent && !each.decommissioning()))
+                        .count();
+        return configured > 0 ? configured : (int) Math.max(1, Math.min(3, count));
     }
 }

@@ -5,6 +5,7 @@ import io.taffrail.controller.placement.ReplicaPlace;
 import io.taffrail.controller.placement.ReplicaPlacer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
@@ -73,7 +74,9 @@ final class Assignments {
                                             + registered)
                             .inField("replication_factor"));
         }
-        if (replicationFactor > placer.takers()) {
+        if (draft.supports(FeatureLevel.ABSENT_REPLICAS)
+                ? !placer.canPlace(replicationFactor)
+                : replicationFactor > placer.takers()) {
             return Optional.of(
                     LogFailure.of(
                                     LogError.NOT_ENOUGH_REPLICAS,

@@ -48,7 +48,11 @@ final class BrokerLoad {
 
     /** Returns whether the controllers place new replicas on this broker (P10). */
     boolean takesReplicas() {
-        return hasDirectory() && broker.active() && !broker.readOnly() && !broker.decommissioning();
+        return broker.active() && takesReplicasWhenAlive();
+    }
+
+    boolean takesReplicasWhenAlive() {
+        return hasDirectory() && !broker.readOnly() && !broker.decommissioning();
     }
 
     void add(DirectoryId directory) {

@@ -29,6 +29,7 @@ public final class ReplicaPlacer {
 
     private final NavigableMap<Integer, BrokerLoad> brokers = new TreeMap<>();
     private final List<BrokerLoad> takers;
+    private final List<BrokerLoad> takersWhenAlive;
 
     /** Counts the replicas and preferred leaderships that brokers have now. */
     public ReplicaPlacer(MetadataImage image) {
@@ -37,6 +38,8 @@ public final class ReplicaPlacer {
         }
         image.forEachPartition(this::count);
         takers = brokers.values().stream().filter(BrokerLoad::takesReplicas).toList();
+        takersWhenAlive =
+                brokers.values().stream().filter(BrokerLoad::takesReplicasWhenAlive).toList();
     }
 
     private void count(PartitionEntry partition) {
@@ -58,6 +61,11 @@ public final class ReplicaPlacer {
         return takers.size();
     }
 
+    /** Returns whether this many replicas fit, if fewer than half go to brokers that are down. */
+    public boolean canPlace(int replicationFactor) {
+        return replicationFactor <= takersWhenAlive.size() && replicationFactor / 2 < takers.size();
+    }
+
     /**
      * Returns whether a client may assign a replica to a broker: it is registered and has an online
      * directory.
@@ -70,11 +78,11 @@ public final class ReplicaPlacer {
     /**
      * Places the next partition, with the preferred leader first.
      *
-     * @param replicationFactor 1 to {@link #takers}
+     * @param replicationFactor at least 1, and allowed by {@link #canPlace}
      */
     public List<ReplicaPlace> place(int replicationFactor) {
         check(
-                replicationFactor >= 1 && replicationFactor <= takers.size(),
+                replicationFactor >= 1 && canPlace(replicationFactor),
                 "cannot place %d replicas on %d brokers",
                 replicationFactor,
                 takers.size());
@@ -182,7 +190,8 @@ public final class ReplicaPlacer {
                                 (BrokerLoad load) -> chosenByRack.getOrDefault(load.rack(), 0))
                         .thenComparingInt(BrokerLoad::replicas)
                         .thenComparingInt(load -> sign * load.preferredLeaders());
-        return takers.stream() // sorted by id, so the lowest wins among equals
+        List<BrokerLoad> candidates = chosen.size() < takers.size() ? takers : takersWhenAlive;
+        return candidates.stream() // sorted by id, so the lowest wins among equals
                 .filter(load -> !chosen.contains(load))
                 .min(order)
                 .orElseThrow();

@@ -37,8 +37,8 @@ final class TopicRequests {
     /**
      * Sets the values that requests may omit.
      *
-     * @param defaultReplicationFactor replication factor; 0 means three, or the number of living
-     *     brokers if there are fewer
+     * @param defaultReplicationFactor replication factor; 0 means three, or the number of brokers
+     *     if there are fewer
      */
     TopicRequests(int defaultPartitions, int defaultReplicationFactor, Supplier<TopicId> topicIds) {
         this.defaultPartitions = defaultPartitions;

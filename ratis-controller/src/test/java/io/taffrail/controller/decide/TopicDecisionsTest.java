@@ -7,6 +7,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataChange;
+import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.List;
 import java.util.Map;
@@ -126,6 +127,28 @@ class TopicDecisionsTest {
         assertThat(error(create("a", 1, 3, Map.of()))).isEqualTo(LogError.INVALID_CONFIG);
         history.fence(2);
         assertThat(error(create("a", 1, 2, Map.of()))).isEqualTo(LogError.NOT_ENOUGH_REPLICAS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {3, 4})
+    void aRestartOfOneBrokerCostsANewTopicNoReplica(int level) {
+        History cluster = new History(level).brokers(1, 2, 3);
+        cluster.fence(1);
+        TopicId id = TopicId.random();
+        int factor = cluster.state().image().defaultReplicationFactor(0);
+
+        cluster.apply(new Command.CreateTopic(id, "orders", 3, factor, new TreeMap<>(), List.of()));
+
+        for (int number = 0; number < 3; number++) {
+            PartitionEntry created = cluster.state().image().partition(id, number).orElseThrow();
+            assertThat(created.replicas()).hasSize(level == 3 ? 2 : 3);
+            assertThat(created.isr()).containsExactlyInAnyOrder(2, 3);
+            assertThat(created.leader().orElseThrow()).isIn(2, 3);
+        }
+        Command three =
+                new Command.CreateTopic(
+                        TopicId.random(), "three", 1, 3, new TreeMap<>(), List.of());
+        assertThat(cluster.apply(three).refusal().isPresent()).isEqualTo(level == 3);
     }
 
     @Test
