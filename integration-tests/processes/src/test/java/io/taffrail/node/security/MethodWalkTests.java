@@ -227,6 +227,10 @@ abstract class MethodWalkTests {
                     switch (field.getName()) {
                         case "topic", "topics", "group_id" -> name;
                         case "validate_only" -> true;
+                        case "partitions" ->
+                                type.getName().equals("DeleteGroupOffsetsRequest")
+                                        ? request(field.getMessageType(), name)
+                                        : null;
                         case "shares" ->
                                 type.getName().equals("TransactRequest")
                                         ? request(field.getMessageType(), name)
