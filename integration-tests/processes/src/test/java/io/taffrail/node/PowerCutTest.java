@@ -73,6 +73,7 @@ class PowerCutTest {
     void losesWhatNobodyAskedToBeOnTheDisk() throws Exception {
         startNode(10);
         loseAll(topic().withConfig("flush", "os").withConfig("recovery", "last-leader"));
+        readTheRest();
         assertThat(HistoryChecker.check(history))
                 .isNotEmpty()
                 .allMatch(anomaly -> anomaly.kind() == Anomaly.Kind.LOST);
@@ -83,6 +84,9 @@ class PowerCutTest {
         startNode(11);
         disk.ignoreForce(file -> file.toString().contains("logs") || file.endsWith("journal"));
         loseAll(topic().withConfig("recovery", "last-leader")); // it may know what it lost
+        // Logs without a single byte count as gone, which only an operator can accept.
+        new Taffrail(folder, node.api()).runHere("cluster", "accept-loss", "--all").requireDone();
+        readTheRest();
         assertThat(HistoryChecker.check(history))
                 .isNotEmpty()
                 .allMatch(anomaly -> anomaly.kind() == Anomaly.Kind.LOST);
@@ -146,7 +150,7 @@ class PowerCutTest {
         }
     }
 
-    /** Cuts the power so that all data without an fsync is lost, and reads the rest. */
+    /** Cuts the power so that all data without an fsync is lost. */
     private void loseAll(NewTopic topic) throws Exception {
         try (TaffrailClient client = connect()) {
             TaffrailClient.await(client.admin().createTopic(topic));
@@ -156,6 +160,11 @@ class PowerCutTest {
             }
             node.cutPower(PowerCut.DROP_ALL_UNSYNCED);
             node.start();
+        }
+    }
+
+    private void readTheRest() throws Exception {
+        try (TaffrailClient client = connect()) {
             WholeLog.read(client, TOPIC, PARTITIONS, history);
         }
     }
