@@ -2049,18 +2049,19 @@ func (*DeleteGroupResponse) Descriptor() ([]byte, []int) {
 }
 
 type LeaseGroupRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
-	Holder        string                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
-	Lease         int64                  `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
-	Release       bool                   `protobuf:"varint,4,opt,name=release,proto3" json:"release,omitempty"`
-	Protocol      string                 `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
-	Rebalancing   bool                   `protobuf:"varint,6,opt,name=rebalancing,proto3" json:"rebalancing,omitempty"`
-	Members       []*LeasedMember        `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
-	Handover      []byte                 `protobuf:"bytes,8,opt,name=handover,proto3" json:"handover,omitempty"`
-	HandoverMs    int32                  `protobuf:"varint,9,opt,name=handover_ms,json=handoverMs,proto3" json:"handover_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	GroupId         string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
+	Holder          string                 `protobuf:"bytes,2,opt,name=holder,proto3" json:"holder,omitempty"`
+	Lease           int64                  `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
+	Release         bool                   `protobuf:"varint,4,opt,name=release,proto3" json:"release,omitempty"`
+	Protocol        string                 `protobuf:"bytes,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	Rebalancing     bool                   `protobuf:"varint,6,opt,name=rebalancing,proto3" json:"rebalancing,omitempty"`
+	Members         []*LeasedMember        `protobuf:"bytes,7,rep,name=members,proto3" json:"members,omitempty"`
+	Handover        []byte                 `protobuf:"bytes,8,opt,name=handover,proto3" json:"handover,omitempty"`
+	HandoverMs      int32                  `protobuf:"varint,9,opt,name=handover_ms,json=handoverMs,proto3" json:"handover_ms,omitempty"`
+	HandoverVersion int64                  `protobuf:"varint,10,opt,name=handover_version,json=handoverVersion,proto3" json:"handover_version,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LeaseGroupRequest) Reset() {
@@ -2152,6 +2153,13 @@ func (x *LeaseGroupRequest) GetHandover() []byte {
 func (x *LeaseGroupRequest) GetHandoverMs() int32 {
 	if x != nil {
 		return x.HandoverMs
+	}
+	return 0
+}
+
+func (x *LeaseGroupRequest) GetHandoverVersion() int64 {
+	if x != nil {
+		return x.HandoverVersion
 	}
 	return 0
 }
@@ -2584,7 +2592,7 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x12DeleteGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
-	"\x13DeleteGroupResponse\"\xa6\x02\n" +
+	"\x13DeleteGroupResponse\"\xd1\x02\n" +
 	"\x11LeaseGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\tR\x06holder\x12\x14\n" +
@@ -2595,7 +2603,9 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\amembers\x18\a \x03(\v2\x19.taffrail.v1.LeasedMemberR\amembers\x12\x1a\n" +
 	"\bhandover\x18\b \x01(\fR\bhandover\x12\x1f\n" +
 	"\vhandover_ms\x18\t \x01(\x05R\n" +
-	"handoverMs\"t\n" +
+	"handoverMs\x12)\n" +
+	"\x10handover_version\x18\n" +
+	" \x01(\x03R\x0fhandoverVersion\"t\n" +
 	"\fLeasedMember\x120\n" +
 	"\x06member\x18\x01 \x01(\v2\x18.taffrail.v1.GroupMemberR\x06member\x122\n" +
 	"\x05owned\x18\x02 \x03(\v2\x1c.taffrail.v1.OwnedPartitionsR\x05owned\"G\n" +

@@ -378,7 +378,7 @@ class DeleteGroupResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class LeaseGroupRequest(_message.Message):
-    __slots__ = ("group_id", "holder", "lease", "release", "protocol", "rebalancing", "members", "handover", "handover_ms")
+    __slots__ = ("group_id", "holder", "lease", "release", "protocol", "rebalancing", "members", "handover", "handover_ms", "handover_version")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     HOLDER_FIELD_NUMBER: _ClassVar[int]
     LEASE_FIELD_NUMBER: _ClassVar[int]
@@ -388,6 +388,7 @@ class LeaseGroupRequest(_message.Message):
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     HANDOVER_FIELD_NUMBER: _ClassVar[int]
     HANDOVER_MS_FIELD_NUMBER: _ClassVar[int]
+    HANDOVER_VERSION_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     holder: str
     lease: int
@@ -397,7 +398,8 @@ class LeaseGroupRequest(_message.Message):
     members: _containers.RepeatedCompositeFieldContainer[LeasedMember]
     handover: bytes
     handover_ms: int
-    def __init__(self, group_id: _Optional[str] = ..., holder: _Optional[str] = ..., lease: _Optional[int] = ..., release: bool = ..., protocol: _Optional[str] = ..., rebalancing: bool = ..., members: _Optional[_Iterable[_Union[LeasedMember, _Mapping]]] = ..., handover: _Optional[bytes] = ..., handover_ms: _Optional[int] = ...) -> None: ...
+    handover_version: int
+    def __init__(self, group_id: _Optional[str] = ..., holder: _Optional[str] = ..., lease: _Optional[int] = ..., release: bool = ..., protocol: _Optional[str] = ..., rebalancing: bool = ..., members: _Optional[_Iterable[_Union[LeasedMember, _Mapping]]] = ..., handover: _Optional[bytes] = ..., handover_ms: _Optional[int] = ..., handover_version: _Optional[int] = ...) -> None: ...
 
 class LeasedMember(_message.Message):
     __slots__ = ("member", "owned")
