@@ -15,7 +15,9 @@ def say(*words: object) -> None:
 
 
 def consume() -> None:
-    for record in kafka.KafkaConsumer(TOPIC, bootstrap_servers=BROKERS, group_id=TOPIC, auto_offset_reset="earliest"):
+    for record in kafka.KafkaConsumer(
+        TOPIC, bootstrap_servers=BROKERS, group_id=TOPIC, auto_offset_reset="earliest"
+    ):
         say("read", record.partition, record.offset, record.key.decode(), record.value.decode())
 
 
