@@ -84,8 +84,7 @@ class PowerCutTest {
         startNode(11);
         disk.ignoreForce(file -> file.toString().contains("logs") || file.endsWith("journal"));
         loseAll(topic().withConfig("recovery", "last-leader")); // it may know what it lost
-        // Logs without a single byte count as gone, which only an operator can accept.
-        new Taffrail(folder, node.api()).runHere("cluster", "accept-loss", "--all").requireDone();
+        acceptLoss(); // logs without a single byte count as gone
         readTheRest();
         assertThat(HistoryChecker.check(history))
                 .isNotEmpty()
@@ -147,7 +146,21 @@ class PowerCutTest {
             StopMode mode = modes.get(random.nextInt(modes.size()));
             node.cutPowerAtWork(1 + random.nextInt(20), mode, kind);
             node.start();
+            if (disk.hasFile(damagedJournal())) {
+                // A torn last sector of a round looks like damage (P25). Nothing may be lost.
+                assertThat(kind).isEqualTo(PowerCut.TORN_LAST_WRITE);
+                disk.deleteQuietly(damagedJournal());
+                acceptLoss();
+            }
         }
+    }
+
+    private Path damagedJournal() {
+        return folder.resolve("data").resolve("journal.damaged-1");
+    }
+
+    private void acceptLoss() throws Exception {
+        new Taffrail(folder, node.api()).runHere("cluster", "accept-loss", "--all").requireDone();
     }
 
     /** Cuts the power so that all data without an fsync is lost. */

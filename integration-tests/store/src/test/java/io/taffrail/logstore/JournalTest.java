@@ -608,6 +608,38 @@ class JournalTest {
         acknowledge(logs.get(0), "next");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {9, 300, 700, PAGE - 100, PAGE + 9, PAGE + 1_000})
+    void aSectorThatWasTornInAnUnfinishedRoundIsNoDamage(int keptBytes) throws IOException {
+        tearARound(5_000, keptBytes);
+
+        assertThat(logs).noneMatch(log -> log.recoveryReport().outcome() == Outcome.SUSPECT);
+        assertThat(values(0)).startsWith("value");
+        assertThat(disk.hasFile(DATA.resolve("journal.damaged-1"))).isFalse();
+    }
+
+    @Test
+    void aTornLastSectorWithRecordsCannotBeToldFromDamage() throws IOException {
+        tearARound(3_600, PAGE - 400);
+
+        requireSuspectOnce();
+    }
+
+    /** Starts again with only the first bytes of a round that has one record. */
+    private void tearARound(int valueBytes, int keptBytes) throws IOException {
+        appendToAll();
+        appendToAll(); // the file grows to its full size
+        byte[] before = disk.contents(JOURNAL);
+        acknowledge(logs.get(0), "x".repeat(valueBytes));
+
+        int from = Arrays.mismatch(before, disk.contents(JOURNAL)) / PAGE * PAGE + keptBytes;
+        disk.powerCut(PowerCut.DROP_ALL_UNSYNCED);
+        try (var file = disk.open(JOURNAL, OpenMode.READ_WRITE)) {
+            file.write(from, ByteBuffer.wrap(before, from, before.length - from));
+        }
+        start();
+    }
+
     @Test
     void aRoundThatTheDiskLostMakesTheLogsSuspect() throws IOException {
         byte[] before = disk.contents(JOURNAL);

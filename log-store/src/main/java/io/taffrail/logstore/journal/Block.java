@@ -5,9 +5,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Layout of a block of the journal. A block is one sector, which a disk writes whole or not at all.
- * So a wrong checksum means damage, and an old number means a write that did not happen. Each block
- * begins with a header, so that the bytes of users' records are never taken for one.
+ * Layout of a block of the journal. A block is one sector. An old number means a write that did not
+ * happen, and a wrong checksum means damage or a write that was torn. Each block begins with a
+ * header, so that the bytes of users' records are never taken for one.
  *
  * <pre>
  * at  bytes

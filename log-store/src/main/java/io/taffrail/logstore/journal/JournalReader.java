@@ -19,6 +19,7 @@ final class JournalReader {
             ByteBuffer.allocate(CHUNK_BYTES).order(ByteOrder.LITTLE_ENDIAN).limit(0);
     private long chunkPosition;
     private long next; // number of the first block that has not been read
+
     private ByteBuffer payload = ByteBuffer.allocate(0);
     private Optional<String> damage = Optional.empty();
 
@@ -72,11 +73,14 @@ final class JournalReader {
                 if (fill(entries)) {
                     return Optional.of(JournalRecord.parse(header, entries.flip()));
                 }
-                if (isDamaged() && skipRest(entries)) {
+                if (!isDamaged(entries.remaining())) {
+                    return Optional.empty();
+                }
+                if (skipRest(entries)) {
                     continue;
                 }
             }
-            if (!isDamaged() || next == start.limit()) {
+            if (!isDamaged(header.remaining()) || next == start.limit()) {
                 return Optional.empty();
             }
             skipToRound();
@@ -127,20 +131,21 @@ final class JournalReader {
         return damage;
     }
 
-    private boolean isDamaged() throws IOException {
+    /** Judges the block at which reading has stopped, in a record that lacks so many bytes. */
+    private boolean isDamaged(int missingBytes) throws IOException {
         if (damage.isEmpty()) {
-            damage = judgeEnd();
+            damage = judgeEnd(missingBytes);
         }
         return damage.isPresent();
     }
 
     /** Returns empty if the journal ends here, because a round was not written or not finished. */
-    private Optional<String> judgeEnd() throws IOException {
+    private Optional<String> judgeEnd(int missingBytes) throws IOException {
         if (fileBytes < start.fileBytes()) {
             return Optional.of(
                     "it has %d bytes, but had at least %d".formatted(fileBytes, start.fileBytes()));
         }
-        if (next < start.limit() && !isUnwritten(next)) {
+        if (next < start.limit() && !isUnwritten(next) && !isTornWithoutLoss(missingBytes)) {
             return Optional.of("the block at byte " + positionOf(next) + " is damaged");
         }
         for (long later = next + 1; later < start.limit(); later++) {
@@ -150,6 +155,27 @@ final class JournalReader {
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Returns whether the next block has a wrong checksum, but cannot have had an acknowledged
+     * record: it only fills its round, or a later block of its round was never written.
+     */
+    private boolean isTornWithoutLoss(int missingBytes) throws IOException {
+        if (Block.isIntact(chunk, load(next))) {
+            return false;
+        }
+        if (next % Block.PER_PAGE != 0 && payload.capacity() < Block.PAYLOAD_BYTES) {
+            return true;
+        }
+        long lastNeeded = next + Math.max(0, missingBytes - 1) / Block.PAYLOAD_BYTES;
+        long end = Math.min(start.limit(), (lastNeeded / Block.PER_PAGE + 1) * Block.PER_PAGE);
+        for (long later = next + 1; later < end; later++) {
+            if (isUnwritten(later)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean isWritten(long number) throws IOException {
