@@ -3,9 +3,6 @@ package io.taffrail.logstore;
 
 import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.epoch.LeaderEpochs;
-import io.taffrail.logstore.files.IoTimer;
-import io.taffrail.logstore.files.TooManyOpenFilesException;
-import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.Checkpoint;
@@ -73,10 +70,8 @@ public final class PartitionLog implements AutoCloseable {
     private final LogReader reader;
     private final Slices slices;
     private final Downtime downtime;
-    private final GroupCommit groupCommit;
-    private final Optional<JournalCopies> copies;
+    private final LogDurability durability;
     private final Optional<LogTail> tail;
-    private final IoTimer forcing;
 
     /** Held inside the lock while the log end falls, so the high watermark cannot pass it. */
     private final Object shortening = new Object();
@@ -150,8 +145,7 @@ public final class PartitionLog implements AutoCloseable {
                 new PartitionLog(environment, fence, files, context, config, recovered, names);
         log.aborts.update();
         if (recovered.checkpoint().dependsOnJournal()) {
-            Segment active = log.segments.active();
-            log.copies.orElseThrow().forced(active, active.summary().logBytes());
+            log.durability.continueInJournal();
         }
         return log;
     }
@@ -181,6 +175,7 @@ public final class PartitionLog implements AutoCloseable {
         this.segments = new LogSegments(context, recovered.segments());
         this.epochs = recovered.epochs();
         this.tail = environment.tail().map(buffer -> new LogTail(buffer, claims::highWatermark));
+        this.durability = new LogDurability(this, environment, segments, claims, new Parts());
         this.writer =
                 new LogWriter(
                         environment,
@@ -190,39 +185,22 @@ public final class PartitionLog implements AutoCloseable {
                         epochs,
                         recovered.producers(),
                         tail,
-                        this::copyToJournal);
+                        durability::copyToJournal);
         this.aborts = new AbortIndex(this, writer);
         this.kept = new KeptEntries(this, names);
         this.downtime = Downtime.before(environment.clock().wallMs(), recovered.segments());
         this.slices = new Slices(environment.clock(), this::findsDamage, this::reportUse);
-        this.forcing = new IoTimer(environment.clock());
         this.reader = new LogReader(this, context, slices);
-        this.groupCommit =
-                new GroupCommit(
-                        environment.flusher(),
-                        this::forceAppended,
-                        new FlushOutcome(),
-                        environment.clock(),
-                        logEndOffset());
-        this.copies =
-                environment
-                        .journal()
-                        .map(
-                                journal ->
-                                        new JournalCopies(
-                                                journal,
-                                                context.partition(),
-                                                groupCommit,
-                                                this::reportDurableEnd));
         this.guard =
                 new LogGuard(
                         context.directory(),
                         files,
-                        groupCommit,
+                        durability.rounds(),
                         recovered.report().damage(),
                         environment.clock(),
                         new ChangeOutcome());
-        this.checkpoints = new LogCheckpoints(guard, files, groupCommit, segments, claims, tail);
+        this.checkpoints =
+                new LogCheckpoints(guard, files, durability.rounds(), segments, claims, tail);
     }
 
     // State
@@ -299,11 +277,7 @@ public final class PartitionLog implements AutoCloseable {
      * this is the log end.
      */
     public long durableEndOffset() {
-        if (config.flush() == FlushPolicy.OS) {
-            return logEndOffset();
-        }
-        long copied = copies.isPresent() ? copies.get().durableEndOffset() : 0;
-        return Math.max(copied, groupCommit.durableEndOffset());
+        return durability.endOffset();
     }
 
     /**
@@ -452,13 +426,6 @@ public final class PartitionLog implements AutoCloseable {
         return changing(() -> writer.append(append, from, epochBefore));
     }
 
-    private void copyToJournal(ByteBuffer[] appended) {
-        OptionalLong key = claims.journalKey();
-        if (key.isPresent() && config.flush() == FlushPolicy.COMMIT) {
-            copies.orElseThrow().copy(segments.active(), appended, key.getAsLong());
-        }
-    }
-
     /** Closes the active segment if it is older than {@code segment.ms}. Call this regularly. */
     public void rollIfTooOld() throws IOException {
         changingInUpkeep(writer::rollIfTooOld);
@@ -559,14 +526,7 @@ public final class PartitionLog implements AutoCloseable {
      * was truncated.
      */
     public CompletableFuture<Void> whenDurable(long endOffset) {
-        if (config.flush() == FlushPolicy.OS) {
-            return CompletableFuture.completedFuture(null);
-        }
-        if (endOffset > logEndOffset()) {
-            return CompletableFuture.failedFuture(cutBelow(endOffset));
-        }
-        return copies.flatMap(copied -> copied.whenDurable(endOffset))
-                .orElseGet(() -> groupCommit.whenDurable(endOffset));
+        return durability.whenDurable(endOffset);
     }
 
     /**
@@ -574,27 +534,12 @@ public final class PartitionLog implements AutoCloseable {
      * thread runs an fsync, the calling thread does.
      */
     public void awaitDurable(long endOffset) throws IOException {
-        if (config.flush() == FlushPolicy.COMMIT && endOffset > durableEndOffset()) {
-            if (endOffset > logEndOffset()) {
-                // Do not wait: rounds of fsync would repeat forever and never get there.
-                throw cutBelow(endOffset);
-            }
-            groupCommit.awaitDurable(endOffset);
-        }
-    }
-
-    private IOException cutBelow(long endOffset) {
-        return new IOException(
-                context.directory()
-                        + " was truncated: it ends at offset "
-                        + logEndOffset()
-                        + ", below "
-                        + endOffset);
+        durability.awaitDurable(endOffset);
     }
 
     /** Forces all segments, even with {@code flush=os} or copies in the journal. Blocks. */
     public void flush() throws IOException {
-        groupCommit.awaitDurable(logEndOffset());
+        durability.force(logEndOffset());
     }
 
     /**
@@ -603,63 +548,8 @@ public final class PartitionLog implements AutoCloseable {
      * the journal keeps its contents while a log needs them (P25). Blocks.
      */
     public void flushIfJournaled() throws IOException {
-        if (claims.journalKey().isPresent()) {
+        if (durability.isJournaled()) {
             flush();
-        }
-    }
-
-    /**
-     * Runs one round of the group commit. Only one runs at a time, and the fsync does not hold the
-     * lock.
-     */
-    private long forceAppended() throws IOException {
-        LogSegments.Round round;
-        guard.lock();
-        try {
-            guard.requireOpen();
-            round = segments.beginRound();
-        } finally {
-            guard.unlock();
-        }
-        Duration took;
-        forcing.begin();
-        reportUse();
-        try {
-            checkpoints.roundBegins();
-            round.force();
-            took = forcing.outstanding();
-        } catch (TooManyOpenFilesException e) {
-            postpone(round);
-            throw e;
-        } finally {
-            forcing.end();
-            round.release();
-        }
-        environment.listener().forced(this, took);
-        if (!round.closed().isEmpty()) {
-            claims.raiseRecoveryPoint(round.endOffset());
-        }
-        if (copies.isPresent()) {
-            joinJournal(round.endOffset());
-            copies.get().forced(round.active(), round.activeBytes());
-        }
-        reportChange();
-        return round.endOffset();
-    }
-
-    /** Takes a journal key in a round, because that waits for the disk and for no truncation. */
-    private void joinJournal(long forcedEndOffset) throws IOException {
-        Journal journal = environment.journal().orElseThrow();
-        if (claims.journalKey().isEmpty()
-                && config.flush() == FlushPolicy.COMMIT
-                && journal.isRunning()) {
-            forcing.begin();
-            reportUse();
-            try {
-                claims.takeJournalKey(journal.newKey(), forcedEndOffset);
-            } finally {
-                forcing.end();
-            }
         }
     }
 
@@ -672,10 +562,6 @@ public final class PartitionLog implements AutoCloseable {
         listener().changed(this);
     }
 
-    private void reportDurableEnd() {
-        listener().durableEndAdvanced(this, durableEndOffset());
-    }
-
     /**
      * Returns no listener after closing, because it may belong to a successor of this log by then.
      */
@@ -683,25 +569,25 @@ public final class PartitionLog implements AutoCloseable {
         return isClosed() ? LogListener.NONE : environment.listener();
     }
 
-    private void postpone(LogSegments.Round round) throws IOException {
-        guard.lock();
-        try {
-            guard.requireOpen(); // otherwise no later round would release the files
-            round.postpone();
-        } finally {
-            guard.unlock();
-        }
-    }
-
-    private final class FlushOutcome implements GroupCommit.Outcome {
+    private final class Parts implements LogDurability.Owner {
         @Override
-        public void durable(long endOffset) {
-            reportDurableEnd();
+        public LogGuard guard() {
+            return guard;
         }
 
         @Override
-        public void failed(IOException cause) {
-            guard.giveUp(cause);
+        public LogCheckpoints checkpoints() {
+            return checkpoints;
+        }
+
+        @Override
+        public void onDurable() {
+            listener().durableEndAdvanced(PartitionLog.this, durableEndOffset());
+        }
+
+        @Override
+        public void onChanged() {
+            reportChange();
         }
     }
 
@@ -722,7 +608,7 @@ public final class PartitionLog implements AutoCloseable {
 
     /** Returns whether a write or an fsync is running, or records wait for one. Takes no lock. */
     public boolean waitsForDisk() {
-        return guard.isChanging() || forcing.isRunning() || durableEndOffset() < logEndOffset();
+        return guard.isChanging() || durability.isForcing() || durableEndOffset() < logEndOffset();
     }
 
     /**
@@ -731,9 +617,8 @@ public final class PartitionLog implements AutoCloseable {
      * it.
      */
     public void reportSlowIo(Duration threshold) {
-        Duration copy = copies.map(JournalCopies::outstanding).orElse(Duration.ZERO);
         Duration longest =
-                Collections.max(List.of(guard.changeDuration(), forcing.outstanding(), copy));
+                Collections.max(List.of(guard.changeDuration(), durability.outstanding()));
         if (longest.compareTo(threshold) >= 0) {
             listener().ioSlow(this, longest);
         }
@@ -906,7 +791,7 @@ public final class PartitionLog implements AutoCloseable {
         }
         // Force the log first. Otherwise a power failure can leave a log start above the log end,
         // which recovery reports as lost records.
-        groupCommit.awaitDurable(offset);
+        durability.force(offset);
         changing(() -> raiseLogStart(offset));
     }
 
@@ -937,11 +822,7 @@ public final class PartitionLog implements AutoCloseable {
         if (offset <= logStartOffset()) {
             return;
         }
-        if (groupCommit.durableEndOffset() < offset) { // see advanceLogStart
-            guard.requireOpen();
-            groupCommit.force(files::isWaiting);
-        }
-        if (groupCommit.durableEndOffset() >= offset) {
+        if (durability.forceUnless(files::isWaiting, offset)) { // see advanceLogStart
             changingInUpkeep(() -> raiseLogStart(offset));
         }
     }
@@ -1015,15 +896,7 @@ public final class PartitionLog implements AutoCloseable {
 
     private void cut(long offset, long floor, LogSegments.Rescue rescue, List<DamagedRange> met)
             throws IOException {
-        segments.cut(
-                offset,
-                floor,
-                newEndOffset -> {
-                    copies.ifPresent(copied -> copied.cutTo(newEndOffset));
-                    groupCommit.cutTo(newEndOffset);
-                    claims.lowerTo(newEndOffset);
-                },
-                rescue);
+        segments.cut(offset, floor, durability::cutTo, rescue);
         epochs.truncateFromEnd(logEndOffset());
         epochs.persist();
         writer.restoreProducers(
@@ -1040,12 +913,14 @@ public final class PartitionLog implements AutoCloseable {
 
     /**
      * Deletes all entries and restarts the log at a point that the leader chose. Durable when it
-     * returns. Blocks. Only for a replica that is in neither ISR nor ELR, in one of these cases:
+     * returns. Blocks. Only for a replica whose entries no other replica needs, in one of these
+     * cases:
      *
      * <ul>
      *   <li>its log ends below the leader's log start;
      *   <li>its log ends below the leader's tombstone horizon (P22);
-     *   <li>it refills a side directory (P19).
+     *   <li>it refills a side directory (P19);
+     *   <li>its log does not continue the records in the object store (S8).
      * </ul>
      *
      * @throws IllegalArgumentException if the producer state from the leader cannot be read
@@ -1064,16 +939,11 @@ public final class PartitionLog implements AutoCloseable {
     private void restartAt(RestartPoint leader, ProducerStates restarted, LogSegments.Rescue rescue)
             throws IOException {
         long offset = leader.offset();
-        if (claims.journalKey().isPresent()) {
-            segments.forceAll(); // without the key, a power failure would leave holes
-            copies.orElseThrow().cutTo(logStartOffset());
-        }
-        claims.lowerTo(logStartOffset());
-        groupCommit.cutTo(logStartOffset());
+        durability.cutAll();
         segments.deleteAll(offset, restarted, rescue);
         claims.restartAt(leader); // after a crash from here on, the log is empty and begins there
         segments.beginAt(offset);
-        groupCommit.forced(offset);
+        durability.restartedAt(offset);
         writer.restoreProducers(restarted);
         epochs.truncateFromEnd(0);
         epochs.persist();
@@ -1211,12 +1081,7 @@ public final class PartitionLog implements AutoCloseable {
                     false,
                     () -> {
                         clearReportedSuspicion();
-                        segments.close(
-                                writer.producers(),
-                                groupCommit.durableEndOffset(),
-                                copies.isPresent());
-                        claims.closeAt(logEndOffset());
-                        groupCommit.forced(logEndOffset());
+                        durability.close(writer.producers());
                         guard.close();
                         fence.restrictTo(FencedFiles.Access.READ);
                         writer.producers().discard();
@@ -1245,9 +1110,7 @@ public final class PartitionLog implements AutoCloseable {
         } finally {
             guard.unlock();
         }
-        IOException closed = new IOException(context.directory() + " was closed");
-        groupCommit.fail(closed);
-        copies.ifPresent(copied -> copied.fail(closed));
+        durability.fail(new IOException(context.directory() + " was closed"));
     }
 
     /**
@@ -1259,7 +1122,7 @@ public final class PartitionLog implements AutoCloseable {
         try {
             guard.close();
             fence.restrictTo(FencedFiles.Access.NONE);
-            copies.ifPresent(JournalCopies::release);
+            durability.releaseCopies();
         } finally {
             guard.unlock();
         }
@@ -1307,10 +1170,8 @@ public final class PartitionLog implements AutoCloseable {
         int before = segments.current().size();
         T answer = change.get();
         aborts.update();
-        if (config.flush() == FlushPolicy.OS && segments.current().size() > before) {
-            // A segment was closed. No caller waits for this round, but it raises the recovery
-            // point.
-            var unused = groupCommit.whenDurable(logEndOffset());
+        if (segments.current().size() > before) {
+            durability.onRolled();
         }
         return answer;
     }
@@ -1323,7 +1184,7 @@ public final class PartitionLog implements AutoCloseable {
 
         @Override
         public void gaveUp(IOException cause) {
-            copies.ifPresent(copied -> copied.fail(cause));
+            durability.failCopies(cause);
             LogListener listener = listener();
             environment.flusher().execute(() -> listener.ioFailed(PartitionLog.this, cause));
         }

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import io.taffrail.logstore.files.IoTimer;
+import io.taffrail.logstore.files.TooManyOpenFilesException;
+import io.taffrail.logstore.journal.Journal;
+import io.taffrail.logstore.producer.ProducerStates;
+import io.taffrail.logstore.segment.Segment;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Durability of one log's appends: its own rounds of fsync, its copies in the journal, and its
+ * journal key (P25). Thread-safe. Methods that say so need the log's lock.
+ */
+final class LogDurability {
+    /** Parts of the log that are built later, because they need its {@link GroupCommit}. */
+    interface Owner {
+        LogGuard guard();
+
+        LogCheckpoints checkpoints();
+
+        /** Called when more records are durable. */
+        void onDurable();
+
+        /** Called after each round of fsync. */
+        void onChanged();
+    }
+
+    private final PartitionLog log;
+    private final LogEnvironment environment;
+    private final LogSegments segments;
+    private final LogClaims claims;
+    private final Owner owner;
+    private final IoTimer forcing;
+    private final GroupCommit groupCommit;
+    private final Optional<JournalCopies> copies;
+
+    LogDurability(
+            PartitionLog log,
+            LogEnvironment environment,
+            LogSegments segments,
+            LogClaims claims,
+            Owner owner) {
+        this.log = log;
+        this.environment = environment;
+        this.segments = segments;
+        this.claims = claims;
+        this.owner = owner;
+        this.forcing = new IoTimer(environment.clock());
+        this.groupCommit =
+                new GroupCommit(
+                        environment.flusher(),
+                        this::forceAppended,
+                        new FlushOutcome(),
+                        environment.clock(),
+                        segments.endOffset());
+        this.copies =
+                environment
+                        .journal()
+                        .map(
+                                journal ->
+                                        new JournalCopies(
+                                                journal,
+                                                log.partition(),
+                                                groupCommit,
+                                                owner::onDurable));
+    }
+
+    /** Returns the rounds of fsync, for the parts of the log that must not overlap with them. */
+    GroupCommit rounds() {
+        return groupCommit;
+    }
+
+    private boolean forcesEachAppend() {
+        return log.config().flush() == FlushPolicy.COMMIT;
+    }
+
+    /** Implements {@link PartitionLog#durableEndOffset}. */
+    long endOffset() {
+        if (!forcesEachAppend()) {
+            return segments.endOffset();
+        }
+        long copied = copies.isPresent() ? copies.get().durableEndOffset() : 0;
+        return Math.max(copied, groupCommit.durableEndOffset());
+    }
+
+    // Waiting
+
+    /** Implements {@link PartitionLog#whenDurable}. */
+    CompletableFuture<Void> whenDurable(long endOffset) {
+        if (!forcesEachAppend()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (endOffset > segments.endOffset()) {
+            return CompletableFuture.failedFuture(cutBelow(endOffset));
+        }
+        return copies.flatMap(copied -> copied.whenDurable(endOffset))
+                .orElseGet(() -> groupCommit.whenDurable(endOffset));
+    }
+
+    /** Implements {@link PartitionLog#awaitDurable}. */
+    void awaitDurable(long endOffset) throws IOException {
+        if (forcesEachAppend() && endOffset > endOffset()) {
+            if (endOffset > segments.endOffset()) {
+                // Do not wait: rounds of fsync would repeat forever and never get there.
+                throw cutBelow(endOffset);
+            }
+            groupCommit.awaitDurable(endOffset);
+        }
+    }
+
+    private IOException cutBelow(long endOffset) {
+        return new IOException(
+                log.directory()
+                        + " was truncated: it ends at offset "
+                        + segments.endOffset()
+                        + ", below "
+                        + endOffset);
+    }
+
+    /**
+     * Forces the segments below {@code endOffset}, even if the journal has their entries. Blocks.
+     */
+    void force(long endOffset) throws IOException {
+        groupCommit.awaitDurable(endOffset);
+    }
+
+    /**
+     * Does the same, unless {@code blocked} becomes true first. Returns whether they are forced.
+     */
+    boolean forceUnless(BooleanSupplier blocked, long endOffset) throws IOException {
+        if (groupCommit.durableEndOffset() < endOffset) {
+            owner.guard().requireOpen();
+            groupCommit.force(blocked);
+        }
+        return groupCommit.durableEndOffset() >= endOffset;
+    }
+
+    boolean isForcing() {
+        return forcing.isRunning();
+    }
+
+    /** Returns for how long the oldest fsync or copy in progress has been running. */
+    Duration outstanding() {
+        return Collections.max(
+                List.of(
+                        forcing.outstanding(),
+                        copies.map(JournalCopies::outstanding).orElse(Duration.ZERO)));
+    }
+
+    // Rounds of fsync
+
+    /** Runs one round. Only one runs at a time, and the fsync does not hold the log's lock. */
+    private long forceAppended() throws IOException {
+        LogSegments.Round round;
+        owner.guard().lock();
+        try {
+            owner.guard().requireOpen();
+            round = segments.beginRound();
+        } finally {
+            owner.guard().unlock();
+        }
+        Duration took;
+        beginForcing();
+        try {
+            owner.checkpoints().roundBegins();
+            round.force();
+            took = forcing.outstanding();
+        } catch (TooManyOpenFilesException e) {
+            postpone(round);
+            throw e;
+        } finally {
+            forcing.end();
+            round.release();
+        }
+        environment.listener().forced(log, took);
+        if (!round.closed().isEmpty()) {
+            claims.raiseRecoveryPoint(round.endOffset());
+        }
+        if (copies.isPresent()) {
+            joinJournal(round.endOffset());
+            copies.get().forced(round.active(), round.activeBytes());
+        }
+        owner.onChanged();
+        return round.endOffset();
+    }
+
+    private void beginForcing() {
+        forcing.begin();
+        environment.listener().used(log);
+    }
+
+    private void postpone(LogSegments.Round round) throws IOException {
+        owner.guard().lock();
+        try {
+            owner.guard().requireOpen(); // otherwise no later round would release the files
+            round.postpone();
+        } finally {
+            owner.guard().unlock();
+        }
+    }
+
+    /** Called after a segment was closed. */
+    void onRolled() {
+        if (!forcesEachAppend()) {
+            // No caller waits for this round, but it raises the recovery point.
+            var unused = groupCommit.whenDurable(segments.endOffset());
+        }
+    }
+
+    private final class FlushOutcome implements GroupCommit.Outcome {
+        @Override
+        public void durable(long endOffset) {
+            owner.onDurable();
+        }
+
+        @Override
+        public void failed(IOException cause) {
+            owner.guard().giveUp(cause);
+        }
+    }
+
+    // The journal
+
+    /** Takes a journal key in a round, because that waits for the disk and for no truncation. */
+    private void joinJournal(long forcedEndOffset) throws IOException {
+        Journal journal = environment.journal().orElseThrow();
+        if (!isJournaled() && forcesEachAppend() && journal.isRunning()) {
+            beginForcing();
+            try {
+                claims.takeJournalKey(journal.newKey(), forcedEndOffset);
+            } finally {
+                forcing.end();
+            }
+        }
+    }
+
+    /** Lets copies continue the active segment of a log that has kept its key through a crash. */
+    void continueInJournal() {
+        Segment active = segments.active();
+        copies.orElseThrow().forced(active, active.summary().logBytes());
+    }
+
+    /** Returns whether the journal may have copies of the log's entries. */
+    boolean isJournaled() {
+        return claims.journalKey().isPresent();
+    }
+
+    /** Copies entries that were just appended, if the log has a key. Needs the lock. */
+    void copyToJournal(ByteBuffer[] appended) {
+        OptionalLong key = claims.journalKey();
+        if (key.isPresent() && forcesEachAppend()) {
+            copies.orElseThrow().copy(segments.active(), appended, key.getAsLong());
+        }
+    }
+
+    /** Tells the journal that it need not keep the log's records. */
+    void releaseCopies() {
+        copies.ifPresent(JournalCopies::release);
+    }
+
+    /** Fails the callers that wait for copies. */
+    void failCopies(IOException cause) {
+        copies.ifPresent(copied -> copied.fail(cause));
+    }
+
+    // Ends. Each but the last needs the lock, and no round may run.
+
+    /** Lowers what is durable, and what the log says so about itself, before a truncation. */
+    void cutTo(long endOffset) throws IOException {
+        copies.ifPresent(copied -> copied.cutTo(endOffset));
+        groupCommit.cutTo(endOffset);
+        claims.lowerTo(endOffset);
+    }
+
+    /** Does the same before all entries are deleted. */
+    void cutAll() throws IOException {
+        if (isJournaled()) {
+            segments.forceAll(); // without the key, a power failure would leave holes
+            copies.orElseThrow().cutTo(claims.logStartOffset());
+        }
+        claims.lowerTo(claims.logStartOffset());
+        groupCommit.cutTo(claims.logStartOffset());
+    }
+
+    /** Notes that a log which has begun again has nothing to force below {@code offset}. */
+    void restartedAt(long offset) {
+        groupCommit.forced(offset);
+    }
+
+    /** Forces and closes the segments, and drops the journal key. */
+    void close(ProducerStates producers) throws IOException {
+        segments.close(producers, groupCommit.durableEndOffset(), copies.isPresent());
+        claims.closeAt(segments.endOffset());
+        groupCommit.forced(segments.endOffset());
+    }
+
+    /** Fails all callers that wait, because the log was closed without an fsync. */
+    void fail(IOException cause) {
+        groupCommit.fail(cause);
+        failCopies(cause);
+    }
+}
