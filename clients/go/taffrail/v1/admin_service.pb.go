@@ -1125,6 +1125,8 @@ type TopicStatistics struct {
 	ReceivedBytes                 int64                  `protobuf:"varint,7,opt,name=received_bytes,json=receivedBytes,proto3" json:"received_bytes,omitempty"`
 	ServedBytes                   int64                  `protobuf:"varint,8,opt,name=served_bytes,json=servedBytes,proto3" json:"served_bytes,omitempty"`
 	CounterEpoch                  int64                  `protobuf:"varint,9,opt,name=counter_epoch,json=counterEpoch,proto3" json:"counter_epoch,omitempty"`
+	RemoteBytes                   int64                  `protobuf:"varint,10,opt,name=remote_bytes,json=remoteBytes,proto3" json:"remote_bytes,omitempty"`
+	UploadLag                     *durationpb.Duration   `protobuf:"bytes,11,opt,name=upload_lag,json=uploadLag,proto3" json:"upload_lag,omitempty"`
 	unknownFields                 protoimpl.UnknownFields
 	sizeCache                     protoimpl.SizeCache
 }
@@ -1220,6 +1222,20 @@ func (x *TopicStatistics) GetCounterEpoch() int64 {
 		return x.CounterEpoch
 	}
 	return 0
+}
+
+func (x *TopicStatistics) GetRemoteBytes() int64 {
+	if x != nil {
+		return x.RemoteBytes
+	}
+	return 0
+}
+
+func (x *TopicStatistics) GetUploadLag() *durationpb.Duration {
+	if x != nil {
+		return x.UploadLag
+	}
+	return nil
 }
 
 type DescribeTopicRequest struct {
@@ -1360,6 +1376,7 @@ type TopicDescription struct {
 	Partitioner       Partitioner             `protobuf:"varint,6,opt,name=partitioner,proto3,enum=taffrail.v1.Partitioner" json:"partitioner,omitempty"`
 	Configs           []*ConfigEntry          `protobuf:"bytes,7,rep,name=configs,proto3" json:"configs,omitempty"`
 	Partitions        []*PartitionDescription `protobuf:"bytes,8,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	TierId            string                  `protobuf:"bytes,9,opt,name=tier_id,json=tierId,proto3" json:"tier_id,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1448,6 +1465,13 @@ func (x *TopicDescription) GetPartitions() []*PartitionDescription {
 		return x.Partitions
 	}
 	return nil
+}
+
+func (x *TopicDescription) GetTierId() string {
+	if x != nil {
+		return x.TierId
+	}
+	return ""
 }
 
 type ConfigEntry struct {
@@ -1549,6 +1573,7 @@ type PartitionDescription struct {
 	AddingBrokerIds   []int32                `protobuf:"varint,11,rep,packed,name=adding_broker_ids,json=addingBrokerIds,proto3" json:"adding_broker_ids,omitempty"`
 	RemovingBrokerIds []int32                `protobuf:"varint,12,rep,packed,name=removing_broker_ids,json=removingBrokerIds,proto3" json:"removing_broker_ids,omitempty"`
 	Offsets           *PartitionOffsets      `protobuf:"bytes,13,opt,name=offsets,proto3" json:"offsets,omitempty"`
+	Tier              *PartitionTier         `protobuf:"bytes,14,opt,name=tier,proto3" json:"tier,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1670,6 +1695,13 @@ func (x *PartitionDescription) GetRemovingBrokerIds() []int32 {
 func (x *PartitionDescription) GetOffsets() *PartitionOffsets {
 	if x != nil {
 		return x.Offsets
+	}
+	return nil
+}
+
+func (x *PartitionDescription) GetTier() *PartitionTier {
+	if x != nil {
+		return x.Tier
 	}
 	return nil
 }
@@ -6502,6 +6534,242 @@ func (x *DescribeCallerResponse) GetEnforced() bool {
 	return false
 }
 
+type PartitionTier struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	LocalStartOffset  int64                  `protobuf:"varint,1,opt,name=local_start_offset,json=localStartOffset,proto3" json:"local_start_offset,omitempty"`
+	UploadedEndOffset int64                  `protobuf:"varint,2,opt,name=uploaded_end_offset,json=uploadedEndOffset,proto3" json:"uploaded_end_offset,omitempty"`
+	RemoteBytes       int64                  `protobuf:"varint,3,opt,name=remote_bytes,json=remoteBytes,proto3" json:"remote_bytes,omitempty"`
+	PendingBytes      int64                  `protobuf:"varint,4,opt,name=pending_bytes,json=pendingBytes,proto3" json:"pending_bytes,omitempty"`
+	UploadLag         *durationpb.Duration   `protobuf:"bytes,5,opt,name=upload_lag,json=uploadLag,proto3" json:"upload_lag,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *PartitionTier) Reset() {
+	*x = PartitionTier{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartitionTier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartitionTier) ProtoMessage() {}
+
+func (x *PartitionTier) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartitionTier.ProtoReflect.Descriptor instead.
+func (*PartitionTier) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *PartitionTier) GetLocalStartOffset() int64 {
+	if x != nil {
+		return x.LocalStartOffset
+	}
+	return 0
+}
+
+func (x *PartitionTier) GetUploadedEndOffset() int64 {
+	if x != nil {
+		return x.UploadedEndOffset
+	}
+	return 0
+}
+
+func (x *PartitionTier) GetRemoteBytes() int64 {
+	if x != nil {
+		return x.RemoteBytes
+	}
+	return 0
+}
+
+func (x *PartitionTier) GetPendingBytes() int64 {
+	if x != nil {
+		return x.PendingBytes
+	}
+	return 0
+}
+
+func (x *PartitionTier) GetUploadLag() *durationpb.Duration {
+	if x != nil {
+		return x.UploadLag
+	}
+	return nil
+}
+
+type RestoreTopicRequest struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Topic             string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	TierId            string                 `protobuf:"bytes,2,opt,name=tier_id,json=tierId,proto3" json:"tier_id,omitempty"`
+	TakeOver          bool                   `protobuf:"varint,3,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
+	ReplicationFactor int32                  `protobuf:"varint,4,opt,name=replication_factor,json=replicationFactor,proto3" json:"replication_factor,omitempty"`
+	Configs           map[string]string      `protobuf:"bytes,5,rep,name=configs,proto3" json:"configs,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	ValidateOnly      bool                   `protobuf:"varint,6,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	AcceptLoss        bool                   `protobuf:"varint,7,opt,name=accept_loss,json=acceptLoss,proto3" json:"accept_loss,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *RestoreTopicRequest) Reset() {
+	*x = RestoreTopicRequest{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreTopicRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreTopicRequest) ProtoMessage() {}
+
+func (x *RestoreTopicRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreTopicRequest.ProtoReflect.Descriptor instead.
+func (*RestoreTopicRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *RestoreTopicRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *RestoreTopicRequest) GetTierId() string {
+	if x != nil {
+		return x.TierId
+	}
+	return ""
+}
+
+func (x *RestoreTopicRequest) GetTakeOver() bool {
+	if x != nil {
+		return x.TakeOver
+	}
+	return false
+}
+
+func (x *RestoreTopicRequest) GetReplicationFactor() int32 {
+	if x != nil {
+		return x.ReplicationFactor
+	}
+	return 0
+}
+
+func (x *RestoreTopicRequest) GetConfigs() map[string]string {
+	if x != nil {
+		return x.Configs
+	}
+	return nil
+}
+
+func (x *RestoreTopicRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *RestoreTopicRequest) GetAcceptLoss() bool {
+	if x != nil {
+		return x.AcceptLoss
+	}
+	return false
+}
+
+type RestoreTopicResponse struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Topic             *TopicDescription      `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	SourceTierId      string                 `protobuf:"bytes,2,opt,name=source_tier_id,json=sourceTierId,proto3" json:"source_tier_id,omitempty"`
+	MissingPartitions []int32                `protobuf:"varint,3,rep,packed,name=missing_partitions,json=missingPartitions,proto3" json:"missing_partitions,omitempty"`
+	Existed           bool                   `protobuf:"varint,4,opt,name=existed,proto3" json:"existed,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *RestoreTopicResponse) Reset() {
+	*x = RestoreTopicResponse{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreTopicResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreTopicResponse) ProtoMessage() {}
+
+func (x *RestoreTopicResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreTopicResponse.ProtoReflect.Descriptor instead.
+func (*RestoreTopicResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{92}
+}
+
+func (x *RestoreTopicResponse) GetTopic() *TopicDescription {
+	if x != nil {
+		return x.Topic
+	}
+	return nil
+}
+
+func (x *RestoreTopicResponse) GetSourceTierId() string {
+	if x != nil {
+		return x.SourceTierId
+	}
+	return ""
+}
+
+func (x *RestoreTopicResponse) GetMissingPartitions() []int32 {
+	if x != nil {
+		return x.MissingPartitions
+	}
+	return nil
+}
+
+func (x *RestoreTopicResponse) GetExisted() bool {
+	if x != nil {
+		return x.Existed
+	}
+	return false
+}
+
 var File_taffrail_v1_admin_service_proto protoreflect.FileDescriptor
 
 const file_taffrail_v1_admin_service_proto_rawDesc = "" +
@@ -6547,7 +6815,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\binternal\x18\x05 \x01(\bR\binternal\x12<\n" +
 	"\n" +
 	"statistics\x18\x06 \x01(\v2\x1c.taffrail.v1.TopicStatisticsR\n" +
-	"statistics\"\xae\x03\n" +
+	"statistics\"\x8b\x04\n" +
 	"\x0fTopicStatistics\x128\n" +
 	"\x18reported_partition_count\x18\x01 \x01(\x05R\x16reportedPartitionCount\x12G\n" +
 	" under_replicated_partition_count\x18\x02 \x01(\x05R\x1dunderReplicatedPartitionCount\x12<\n" +
@@ -6558,7 +6826,11 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x10appended_records\x18\x06 \x01(\x03R\x0fappendedRecords\x12%\n" +
 	"\x0ereceived_bytes\x18\a \x01(\x03R\rreceivedBytes\x12!\n" +
 	"\fserved_bytes\x18\b \x01(\x03R\vservedBytes\x12#\n" +
-	"\rcounter_epoch\x18\t \x01(\x03R\fcounterEpoch\"\xae\x01\n" +
+	"\rcounter_epoch\x18\t \x01(\x03R\fcounterEpoch\x12!\n" +
+	"\fremote_bytes\x18\n" +
+	" \x01(\x03R\vremoteBytes\x128\n" +
+	"\n" +
+	"upload_lag\x18\v \x01(\v2\x19.google.protobuf.DurationR\tuploadLag\"\xae\x01\n" +
 	"\x14DescribeTopicRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12\x1b\n" +
@@ -6568,7 +6840,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x10include_progress\x18\x05 \x01(\bR\x0fincludeProgress\"t\n" +
 	"\x15DescribeTopicResponse\x123\n" +
 	"\x05topic\x18\x01 \x01(\v2\x1d.taffrail.v1.TopicDescriptionR\x05topic\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xea\x02\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x83\x03\n" +
 	"\x10TopicDescription\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12'\n" +
@@ -6579,14 +6851,15 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\aconfigs\x18\a \x03(\v2\x18.taffrail.v1.ConfigEntryR\aconfigs\x12A\n" +
 	"\n" +
 	"partitions\x18\b \x03(\v2!.taffrail.v1.PartitionDescriptionR\n" +
-	"partitions\"\xd6\x01\n" +
+	"partitions\x12\x17\n" +
+	"\atier_id\x18\t \x01(\tR\x06tierId\"\xd6\x01\n" +
 	"\vConfigEntry\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x121\n" +
 	"\x06source\x18\x03 \x01(\x0e2\x19.taffrail.v1.ConfigSourceR\x06source\x12'\n" +
 	"\x0finherited_value\x18\x04 \x01(\tR\x0einheritedValue\x12\x1b\n" +
 	"\tread_only\x18\x05 \x01(\bR\breadOnly\x12$\n" +
-	"\rdocumentation\x18\x06 \x01(\tR\rdocumentation\"\xc1\x04\n" +
+	"\rdocumentation\x18\x06 \x01(\tR\rdocumentation\"\xf1\x04\n" +
 	"\x14PartitionDescription\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12 \n" +
 	"\tleader_id\x18\x02 \x01(\x05H\x00R\bleaderId\x88\x01\x01\x12!\n" +
@@ -6603,7 +6876,8 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"recovering\x12*\n" +
 	"\x11adding_broker_ids\x18\v \x03(\x05R\x0faddingBrokerIds\x12.\n" +
 	"\x13removing_broker_ids\x18\f \x03(\x05R\x11removingBrokerIds\x127\n" +
-	"\aoffsets\x18\r \x01(\v2\x1d.taffrail.v1.PartitionOffsetsR\aoffsetsB\f\n" +
+	"\aoffsets\x18\r \x01(\v2\x1d.taffrail.v1.PartitionOffsetsR\aoffsets\x12.\n" +
+	"\x04tier\x18\x0e \x01(\v2\x1a.taffrail.v1.PartitionTierR\x04tierB\f\n" +
 	"\n" +
 	"_leader_idB\x17\n" +
 	"\x15_last_known_leader_id\"\xa1\x01\n" +
@@ -6995,7 +7269,31 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x12*\n" +
 	"\x05rules\x18\x02 \x03(\v2\x14.taffrail.v1.AclRuleR\x05rules\x121\n" +
 	"\x05quota\x18\x03 \x01(\v2\x1b.taffrail.v1.PrincipalQuotaR\x05quota\x12\x1a\n" +
-	"\benforced\x18\x04 \x01(\bR\benforced*|\n" +
+	"\benforced\x18\x04 \x01(\bR\benforced\"\xef\x01\n" +
+	"\rPartitionTier\x12,\n" +
+	"\x12local_start_offset\x18\x01 \x01(\x03R\x10localStartOffset\x12.\n" +
+	"\x13uploaded_end_offset\x18\x02 \x01(\x03R\x11uploadedEndOffset\x12!\n" +
+	"\fremote_bytes\x18\x03 \x01(\x03R\vremoteBytes\x12#\n" +
+	"\rpending_bytes\x18\x04 \x01(\x03R\fpendingBytes\x128\n" +
+	"\n" +
+	"upload_lag\x18\x05 \x01(\v2\x19.google.protobuf.DurationR\tuploadLag\"\xdb\x02\n" +
+	"\x13RestoreTopicRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x17\n" +
+	"\atier_id\x18\x02 \x01(\tR\x06tierId\x12\x1b\n" +
+	"\ttake_over\x18\x03 \x01(\bR\btakeOver\x12-\n" +
+	"\x12replication_factor\x18\x04 \x01(\x05R\x11replicationFactor\x12G\n" +
+	"\aconfigs\x18\x05 \x03(\v2-.taffrail.v1.RestoreTopicRequest.ConfigsEntryR\aconfigs\x12#\n" +
+	"\rvalidate_only\x18\x06 \x01(\bR\fvalidateOnly\x12\x1f\n" +
+	"\vaccept_loss\x18\a \x01(\bR\n" +
+	"acceptLoss\x1a:\n" +
+	"\fConfigsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xba\x01\n" +
+	"\x14RestoreTopicResponse\x123\n" +
+	"\x05topic\x18\x01 \x01(\v2\x1d.taffrail.v1.TopicDescriptionR\x05topic\x12$\n" +
+	"\x0esource_tier_id\x18\x02 \x01(\tR\fsourceTierId\x12-\n" +
+	"\x12missing_partitions\x18\x03 \x03(\x05R\x11missingPartitions\x12\x18\n" +
+	"\aexisted\x18\x04 \x01(\bR\aexisted*|\n" +
 	"\fConfigSource\x12\x1d\n" +
 	"\x19CONFIG_SOURCE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13CONFIG_SOURCE_TOPIC\x10\x01\x12\x19\n" +
@@ -7061,10 +7359,11 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x1dACL_RESOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ACL_RESOURCE_KIND_TOPIC\x10\x01\x12\x1b\n" +
 	"\x17ACL_RESOURCE_KIND_GROUP\x10\x02\x12\x1d\n" +
-	"\x19ACL_RESOURCE_KIND_CLUSTER\x10\x032\xce\x13\n" +
+	"\x19ACL_RESOURCE_KIND_CLUSTER\x10\x032\xa3\x14\n" +
 	"\fAdminService\x12P\n" +
 	"\vCreateTopic\x12\x1f.taffrail.v1.CreateTopicRequest\x1a .taffrail.v1.CreateTopicResponse\x12P\n" +
-	"\vDeleteTopic\x12\x1f.taffrail.v1.DeleteTopicRequest\x1a .taffrail.v1.DeleteTopicResponse\x12M\n" +
+	"\vDeleteTopic\x12\x1f.taffrail.v1.DeleteTopicRequest\x1a .taffrail.v1.DeleteTopicResponse\x12S\n" +
+	"\fRestoreTopic\x12 .taffrail.v1.RestoreTopicRequest\x1a!.taffrail.v1.RestoreTopicResponse\x12M\n" +
 	"\n" +
 	"ListTopics\x12\x1e.taffrail.v1.ListTopicsRequest\x1a\x1f.taffrail.v1.ListTopicsResponse\x12V\n" +
 	"\rDescribeTopic\x12!.taffrail.v1.DescribeTopicRequest\x1a\".taffrail.v1.DescribeTopicResponse\x12_\n" +
@@ -7107,7 +7406,7 @@ func file_taffrail_v1_admin_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 92)
+var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
 var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(ConfigSource)(0),                            // 0: taffrail.v1.ConfigSource
 	(ReplicaState)(0),                            // 1: taffrail.v1.ReplicaState
@@ -7210,173 +7509,184 @@ var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(*CheckAccessResponse)(nil),                  // 98: taffrail.v1.CheckAccessResponse
 	(*DescribeCallerRequest)(nil),                // 99: taffrail.v1.DescribeCallerRequest
 	(*DescribeCallerResponse)(nil),               // 100: taffrail.v1.DescribeCallerResponse
-	nil,                                          // 101: taffrail.v1.CreateTopicRequest.ConfigsEntry
-	nil,                                          // 102: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	(Partitioner)(0),                             // 103: taffrail.v1.Partitioner
-	(*durationpb.Duration)(nil),                  // 104: google.protobuf.Duration
-	(*status.Status)(nil),                        // 105: google.rpc.Status
-	(*MetadataVersion)(nil),                      // 106: taffrail.v1.MetadataVersion
-	(*timestamppb.Timestamp)(nil),                // 107: google.protobuf.Timestamp
+	(*PartitionTier)(nil),                        // 101: taffrail.v1.PartitionTier
+	(*RestoreTopicRequest)(nil),                  // 102: taffrail.v1.RestoreTopicRequest
+	(*RestoreTopicResponse)(nil),                 // 103: taffrail.v1.RestoreTopicResponse
+	nil,                                          // 104: taffrail.v1.CreateTopicRequest.ConfigsEntry
+	nil,                                          // 105: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	nil,                                          // 106: taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	(*durationpb.Duration)(nil),                  // 107: google.protobuf.Duration
+	(Partitioner)(0),                             // 108: taffrail.v1.Partitioner
+	(*status.Status)(nil),                        // 109: google.rpc.Status
+	(*MetadataVersion)(nil),                      // 110: taffrail.v1.MetadataVersion
+	(*timestamppb.Timestamp)(nil),                // 111: google.protobuf.Timestamp
 }
 var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
-	101, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
+	104, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
 	12,  // 1: taffrail.v1.CreateTopicRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
 	22,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
 	18,  // 3: taffrail.v1.ListTopicsResponse.topics:type_name -> taffrail.v1.TopicSummary
 	19,  // 4: taffrail.v1.TopicSummary.statistics:type_name -> taffrail.v1.TopicStatistics
-	22,  // 5: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	103, // 6: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
-	23,  // 7: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
-	24,  // 8: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
-	0,   // 9: taffrail.v1.ConfigEntry.source:type_name -> taffrail.v1.ConfigSource
-	26,  // 10: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
-	25,  // 11: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
-	1,   // 12: taffrail.v1.ReplicaDescription.state:type_name -> taffrail.v1.ReplicaState
-	27,  // 13: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
-	104, // 14: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
-	102, // 15: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	23,  // 16: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
-	12,  // 17: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
-	24,  // 18: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
-	34,  // 19: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
-	32,  // 20: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
-	36,  // 21: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
-	32,  // 22: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
-	105, // 23: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
-	106, // 24: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	41,  // 25: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
-	42,  // 26: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
-	39,  // 27: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
-	22,  // 28: taffrail.v1.DescribeClusterResponse.default_topic:type_name -> taffrail.v1.TopicDescription
-	40,  // 29: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
-	40,  // 30: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
-	2,   // 31: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
-	46,  // 32: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	45,  // 33: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	104, // 34: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
-	3,   // 35: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	104, // 36: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
-	49,  // 37: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
-	41,  // 38: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
-	51,  // 39: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
-	52,  // 40: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	107, // 41: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	106, // 42: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
-	50,  // 43: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
-	4,   // 44: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
-	5,   // 45: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
-	6,   // 46: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	106, // 47: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	55,  // 48: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
-	41,  // 49: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
-	18,  // 50: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
-	18,  // 51: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
-	56,  // 52: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
-	57,  // 53: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
-	24,  // 54: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
-	59,  // 55: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	32,  // 56: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
-	12,  // 57: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
-	60,  // 58: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
-	62,  // 59: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
-	32,  // 60: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	67,  // 61: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	105, // 62: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
-	59,  // 63: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	67,  // 64: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	32,  // 65: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
-	7,   // 66: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	32,  // 67: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	70,  // 68: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	32,  // 69: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	105, // 70: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	73,  // 71: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
-	32,  // 72: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
-	8,   // 73: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
-	74,  // 74: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
-	105, // 75: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
-	41,  // 76: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 77: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	41,  // 78: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 79: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	82,  // 80: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	46,  // 81: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	82,  // 82: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	46,  // 83: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	91,  // 84: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
-	9,   // 85: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 86: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	91,  // 87: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	91,  // 88: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	90,  // 89: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	90,  // 90: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	92,  // 91: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	90,  // 92: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	92,  // 93: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	9,   // 94: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 95: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	90,  // 96: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	90,  // 97: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
-	92,  // 98: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
-	11,  // 99: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	14,  // 100: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	16,  // 101: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	20,  // 102: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	28,  // 103: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	30,  // 104: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	33,  // 105: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	37,  // 106: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	43,  // 107: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	47,  // 108: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	53,  // 109: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	58,  // 110: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	63,  // 111: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	65,  // 112: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	68,  // 113: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	71,  // 114: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
-	75,  // 115: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	77,  // 116: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	79,  // 117: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	81,  // 118: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	84,  // 119: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	86,  // 120: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	88,  // 121: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	93,  // 122: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	95,  // 123: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	97,  // 124: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	99,  // 125: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
-	13,  // 126: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	15,  // 127: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	17,  // 128: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	21,  // 129: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	29,  // 130: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	31,  // 131: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	35,  // 132: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	38,  // 133: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	44,  // 134: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	48,  // 135: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	54,  // 136: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	61,  // 137: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	64,  // 138: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	66,  // 139: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	69,  // 140: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	72,  // 141: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
-	76,  // 142: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	78,  // 143: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	80,  // 144: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	83,  // 145: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	85,  // 146: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	87,  // 147: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	89,  // 148: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	94,  // 149: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	96,  // 150: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	98,  // 151: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	100, // 152: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
-	126, // [126:153] is the sub-list for method output_type
-	99,  // [99:126] is the sub-list for method input_type
-	99,  // [99:99] is the sub-list for extension type_name
-	99,  // [99:99] is the sub-list for extension extendee
-	0,   // [0:99] is the sub-list for field type_name
+	107, // 5: taffrail.v1.TopicStatistics.upload_lag:type_name -> google.protobuf.Duration
+	22,  // 6: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	108, // 7: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
+	23,  // 8: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
+	24,  // 9: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
+	0,   // 10: taffrail.v1.ConfigEntry.source:type_name -> taffrail.v1.ConfigSource
+	26,  // 11: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
+	25,  // 12: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
+	101, // 13: taffrail.v1.PartitionDescription.tier:type_name -> taffrail.v1.PartitionTier
+	1,   // 14: taffrail.v1.ReplicaDescription.state:type_name -> taffrail.v1.ReplicaState
+	27,  // 15: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
+	107, // 16: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
+	105, // 17: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	23,  // 18: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
+	12,  // 19: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
+	24,  // 20: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
+	34,  // 21: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
+	32,  // 22: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
+	36,  // 23: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
+	32,  // 24: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
+	109, // 25: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
+	110, // 26: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	41,  // 27: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
+	42,  // 28: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
+	39,  // 29: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
+	22,  // 30: taffrail.v1.DescribeClusterResponse.default_topic:type_name -> taffrail.v1.TopicDescription
+	40,  // 31: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
+	40,  // 32: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
+	2,   // 33: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
+	46,  // 34: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	45,  // 35: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
+	107, // 36: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	3,   // 37: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
+	107, // 38: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	49,  // 39: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
+	41,  // 40: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
+	51,  // 41: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
+	52,  // 42: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
+	111, // 43: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	110, // 44: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	50,  // 45: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
+	4,   // 46: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
+	5,   // 47: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
+	6,   // 48: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
+	110, // 49: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	55,  // 50: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
+	41,  // 51: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
+	18,  // 52: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
+	18,  // 53: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
+	56,  // 54: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
+	57,  // 55: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
+	24,  // 56: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
+	59,  // 57: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	32,  // 58: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
+	12,  // 59: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
+	60,  // 60: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
+	62,  // 61: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
+	32,  // 62: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
+	67,  // 63: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	109, // 64: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	59,  // 65: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	67,  // 66: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	32,  // 67: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	7,   // 68: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
+	32,  // 69: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	70,  // 70: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	32,  // 71: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	109, // 72: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	73,  // 73: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
+	32,  // 74: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
+	8,   // 75: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
+	74,  // 76: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
+	109, // 77: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
+	41,  // 78: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 79: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	41,  // 80: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 81: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	82,  // 82: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	46,  // 83: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	82,  // 84: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	46,  // 85: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	91,  // 86: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	9,   // 87: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 88: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	91,  // 89: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	91,  // 90: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	90,  // 91: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	90,  // 92: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	92,  // 93: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	90,  // 94: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	92,  // 95: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	9,   // 96: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 97: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	90,  // 98: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	90,  // 99: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	92,  // 100: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	107, // 101: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
+	106, // 102: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	22,  // 103: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	11,  // 104: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	14,  // 105: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	102, // 106: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
+	16,  // 107: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	20,  // 108: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	28,  // 109: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	30,  // 110: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	33,  // 111: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	37,  // 112: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	43,  // 113: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	47,  // 114: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	53,  // 115: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	58,  // 116: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	63,  // 117: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	65,  // 118: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	68,  // 119: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	71,  // 120: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
+	75,  // 121: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	77,  // 122: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	79,  // 123: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	81,  // 124: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	84,  // 125: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	86,  // 126: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	88,  // 127: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	93,  // 128: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	95,  // 129: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	97,  // 130: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	99,  // 131: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	13,  // 132: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	15,  // 133: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	103, // 134: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
+	17,  // 135: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	21,  // 136: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	29,  // 137: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	31,  // 138: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	35,  // 139: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	38,  // 140: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	44,  // 141: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	48,  // 142: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	54,  // 143: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	61,  // 144: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	64,  // 145: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	66,  // 146: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	69,  // 147: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	72,  // 148: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
+	76,  // 149: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	78,  // 150: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	80,  // 151: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	83,  // 152: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	85,  // 153: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	87,  // 154: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	89,  // 155: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	94,  // 156: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	96,  // 157: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	98,  // 158: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	100, // 159: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	132, // [132:160] is the sub-list for method output_type
+	104, // [104:132] is the sub-list for method input_type
+	104, // [104:104] is the sub-list for extension type_name
+	104, // [104:104] is the sub-list for extension extendee
+	0,   // [0:104] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }
@@ -7422,7 +7732,7 @@ func file_taffrail_v1_admin_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_admin_service_proto_rawDesc), len(file_taffrail_v1_admin_service_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   92,
+			NumMessages:   96,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -2365,6 +2365,8 @@ type OffsetQuery struct {
 	//	*OffsetQuery_RecordsBefore
 	At              isOffsetQuery_At `protobuf_oneof:"at"`
 	IncludeLogStart bool             `protobuf:"varint,11,opt,name=include_log_start,json=includeLogStart,proto3" json:"include_log_start,omitempty"`
+	EstimateRemote  bool             `protobuf:"varint,12,opt,name=estimate_remote,json=estimateRemote,proto3" json:"estimate_remote,omitempty"`
+	AppendTime      bool             `protobuf:"varint,13,opt,name=append_time,json=appendTime,proto3" json:"append_time,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -2491,6 +2493,20 @@ func (x *OffsetQuery) GetRecordsBefore() *RecordsBefore {
 func (x *OffsetQuery) GetIncludeLogStart() bool {
 	if x != nil {
 		return x.IncludeLogStart
+	}
+	return false
+}
+
+func (x *OffsetQuery) GetEstimateRemote() bool {
+	if x != nil {
+		return x.EstimateRemote
+	}
+	return false
+}
+
+func (x *OffsetQuery) GetAppendTime() bool {
+	if x != nil {
+		return x.AppendTime
 	}
 	return false
 }
@@ -3495,7 +3511,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x12ListOffsetsRequest\x122\n" +
 	"\aqueries\x18\x01 \x03(\v2\x18.taffrail.v1.OffsetQueryR\aqueries\x124\n" +
 	"\tisolation\x18\x02 \x01(\x0e2\x16.taffrail.v1.IsolationR\tisolation\x12.\n" +
-	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\xcd\x03\n" +
+	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\x97\x04\n" +
 	"\vOffsetQuery\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x19\n" +
@@ -3509,7 +3525,10 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x11highest_timestamp\x18\t \x01(\bH\x00R\x10highestTimestamp\x12C\n" +
 	"\x0erecords_before\x18\n" +
 	" \x01(\v2\x1a.taffrail.v1.RecordsBeforeH\x00R\rrecordsBefore\x12*\n" +
-	"\x11include_log_start\x18\v \x01(\bR\x0fincludeLogStartB\x04\n" +
+	"\x11include_log_start\x18\v \x01(\bR\x0fincludeLogStart\x12'\n" +
+	"\x0festimate_remote\x18\f \x01(\bR\x0eestimateRemote\x12\x1f\n" +
+	"\vappend_time\x18\r \x01(\bR\n" +
+	"appendTimeB\x04\n" +
 	"\x02atB\x0f\n" +
 	"\r_leader_epoch\"=\n" +
 	"\rRecordsBefore\x12\x16\n" +

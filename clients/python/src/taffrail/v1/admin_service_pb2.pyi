@@ -242,7 +242,7 @@ class TopicSummary(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partition_count: _Optional[int] = ..., replication_factor: _Optional[int] = ..., internal: bool = ..., statistics: _Optional[_Union[TopicStatistics, _Mapping]] = ...) -> None: ...
 
 class TopicStatistics(_message.Message):
-    __slots__ = ("reported_partition_count", "under_replicated_partition_count", "leaderless_partition_count", "size_bytes", "offset_count", "appended_records", "received_bytes", "served_bytes", "counter_epoch")
+    __slots__ = ("reported_partition_count", "under_replicated_partition_count", "leaderless_partition_count", "size_bytes", "offset_count", "appended_records", "received_bytes", "served_bytes", "counter_epoch", "remote_bytes", "upload_lag")
     REPORTED_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
     UNDER_REPLICATED_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
     LEADERLESS_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -252,6 +252,8 @@ class TopicStatistics(_message.Message):
     RECEIVED_BYTES_FIELD_NUMBER: _ClassVar[int]
     SERVED_BYTES_FIELD_NUMBER: _ClassVar[int]
     COUNTER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    REMOTE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    UPLOAD_LAG_FIELD_NUMBER: _ClassVar[int]
     reported_partition_count: int
     under_replicated_partition_count: int
     leaderless_partition_count: int
@@ -261,7 +263,9 @@ class TopicStatistics(_message.Message):
     received_bytes: int
     served_bytes: int
     counter_epoch: int
-    def __init__(self, reported_partition_count: _Optional[int] = ..., under_replicated_partition_count: _Optional[int] = ..., leaderless_partition_count: _Optional[int] = ..., size_bytes: _Optional[int] = ..., offset_count: _Optional[int] = ..., appended_records: _Optional[int] = ..., received_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ..., counter_epoch: _Optional[int] = ...) -> None: ...
+    remote_bytes: int
+    upload_lag: _duration_pb2.Duration
+    def __init__(self, reported_partition_count: _Optional[int] = ..., under_replicated_partition_count: _Optional[int] = ..., leaderless_partition_count: _Optional[int] = ..., size_bytes: _Optional[int] = ..., offset_count: _Optional[int] = ..., appended_records: _Optional[int] = ..., received_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ..., counter_epoch: _Optional[int] = ..., remote_bytes: _Optional[int] = ..., upload_lag: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class DescribeTopicRequest(_message.Message):
     __slots__ = ("topic", "topic_id", "page_size", "page_token", "include_progress")
@@ -286,7 +290,7 @@ class DescribeTopicResponse(_message.Message):
     def __init__(self, topic: _Optional[_Union[TopicDescription, _Mapping]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class TopicDescription(_message.Message):
-    __slots__ = ("topic", "topic_id", "partition_count", "replication_factor", "internal", "partitioner", "configs", "partitions")
+    __slots__ = ("topic", "topic_id", "partition_count", "replication_factor", "internal", "partitioner", "configs", "partitions", "tier_id")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -295,6 +299,7 @@ class TopicDescription(_message.Message):
     PARTITIONER_FIELD_NUMBER: _ClassVar[int]
     CONFIGS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    TIER_ID_FIELD_NUMBER: _ClassVar[int]
     topic: str
     topic_id: str
     partition_count: int
@@ -303,7 +308,8 @@ class TopicDescription(_message.Message):
     partitioner: _log_service_pb2.Partitioner
     configs: _containers.RepeatedCompositeFieldContainer[ConfigEntry]
     partitions: _containers.RepeatedCompositeFieldContainer[PartitionDescription]
-    def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partition_count: _Optional[int] = ..., replication_factor: _Optional[int] = ..., internal: bool = ..., partitioner: _Optional[_Union[_log_service_pb2.Partitioner, str]] = ..., configs: _Optional[_Iterable[_Union[ConfigEntry, _Mapping]]] = ..., partitions: _Optional[_Iterable[_Union[PartitionDescription, _Mapping]]] = ...) -> None: ...
+    tier_id: str
+    def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partition_count: _Optional[int] = ..., replication_factor: _Optional[int] = ..., internal: bool = ..., partitioner: _Optional[_Union[_log_service_pb2.Partitioner, str]] = ..., configs: _Optional[_Iterable[_Union[ConfigEntry, _Mapping]]] = ..., partitions: _Optional[_Iterable[_Union[PartitionDescription, _Mapping]]] = ..., tier_id: _Optional[str] = ...) -> None: ...
 
 class ConfigEntry(_message.Message):
     __slots__ = ("name", "value", "source", "inherited_value", "read_only", "documentation")
@@ -322,7 +328,7 @@ class ConfigEntry(_message.Message):
     def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ..., source: _Optional[_Union[ConfigSource, str]] = ..., inherited_value: _Optional[str] = ..., read_only: bool = ..., documentation: _Optional[str] = ...) -> None: ...
 
 class PartitionDescription(_message.Message):
-    __slots__ = ("partition", "leader_id", "leader_epoch", "partition_epoch", "replicas", "isr", "elr", "last_known_leader_id", "effective_min_isr", "recovering", "adding_broker_ids", "removing_broker_ids", "offsets")
+    __slots__ = ("partition", "leader_id", "leader_epoch", "partition_epoch", "replicas", "isr", "elr", "last_known_leader_id", "effective_min_isr", "recovering", "adding_broker_ids", "removing_broker_ids", "offsets", "tier")
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     LEADER_ID_FIELD_NUMBER: _ClassVar[int]
     LEADER_EPOCH_FIELD_NUMBER: _ClassVar[int]
@@ -336,6 +342,7 @@ class PartitionDescription(_message.Message):
     ADDING_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
     REMOVING_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
     OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    TIER_FIELD_NUMBER: _ClassVar[int]
     partition: int
     leader_id: int
     leader_epoch: int
@@ -349,7 +356,8 @@ class PartitionDescription(_message.Message):
     adding_broker_ids: _containers.RepeatedScalarFieldContainer[int]
     removing_broker_ids: _containers.RepeatedScalarFieldContainer[int]
     offsets: PartitionOffsets
-    def __init__(self, partition: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_epoch: _Optional[int] = ..., partition_epoch: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[ReplicaDescription, _Mapping]]] = ..., isr: _Optional[_Iterable[int]] = ..., elr: _Optional[_Iterable[int]] = ..., last_known_leader_id: _Optional[int] = ..., effective_min_isr: _Optional[int] = ..., recovering: bool = ..., adding_broker_ids: _Optional[_Iterable[int]] = ..., removing_broker_ids: _Optional[_Iterable[int]] = ..., offsets: _Optional[_Union[PartitionOffsets, _Mapping]] = ...) -> None: ...
+    tier: PartitionTier
+    def __init__(self, partition: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_epoch: _Optional[int] = ..., partition_epoch: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[ReplicaDescription, _Mapping]]] = ..., isr: _Optional[_Iterable[int]] = ..., elr: _Optional[_Iterable[int]] = ..., last_known_leader_id: _Optional[int] = ..., effective_min_isr: _Optional[int] = ..., recovering: bool = ..., adding_broker_ids: _Optional[_Iterable[int]] = ..., removing_broker_ids: _Optional[_Iterable[int]] = ..., offsets: _Optional[_Union[PartitionOffsets, _Mapping]] = ..., tier: _Optional[_Union[PartitionTier, _Mapping]] = ...) -> None: ...
 
 class PartitionOffsets(_message.Message):
     __slots__ = ("log_start_offset", "high_watermark", "log_end_offset")
@@ -1161,3 +1169,54 @@ class DescribeCallerResponse(_message.Message):
     quota: PrincipalQuota
     enforced: bool
     def __init__(self, principal: _Optional[str] = ..., rules: _Optional[_Iterable[_Union[AclRule, _Mapping]]] = ..., quota: _Optional[_Union[PrincipalQuota, _Mapping]] = ..., enforced: bool = ...) -> None: ...
+
+class PartitionTier(_message.Message):
+    __slots__ = ("local_start_offset", "uploaded_end_offset", "remote_bytes", "pending_bytes", "upload_lag")
+    LOCAL_START_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    UPLOADED_END_OFFSET_FIELD_NUMBER: _ClassVar[int]
+    REMOTE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    PENDING_BYTES_FIELD_NUMBER: _ClassVar[int]
+    UPLOAD_LAG_FIELD_NUMBER: _ClassVar[int]
+    local_start_offset: int
+    uploaded_end_offset: int
+    remote_bytes: int
+    pending_bytes: int
+    upload_lag: _duration_pb2.Duration
+    def __init__(self, local_start_offset: _Optional[int] = ..., uploaded_end_offset: _Optional[int] = ..., remote_bytes: _Optional[int] = ..., pending_bytes: _Optional[int] = ..., upload_lag: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+
+class RestoreTopicRequest(_message.Message):
+    __slots__ = ("topic", "tier_id", "take_over", "replication_factor", "configs", "validate_only", "accept_loss")
+    class ConfigsEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    TIER_ID_FIELD_NUMBER: _ClassVar[int]
+    TAKE_OVER_FIELD_NUMBER: _ClassVar[int]
+    REPLICATION_FACTOR_FIELD_NUMBER: _ClassVar[int]
+    CONFIGS_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    ACCEPT_LOSS_FIELD_NUMBER: _ClassVar[int]
+    topic: str
+    tier_id: str
+    take_over: bool
+    replication_factor: int
+    configs: _containers.ScalarMap[str, str]
+    validate_only: bool
+    accept_loss: bool
+    def __init__(self, topic: _Optional[str] = ..., tier_id: _Optional[str] = ..., take_over: bool = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., validate_only: bool = ..., accept_loss: bool = ...) -> None: ...
+
+class RestoreTopicResponse(_message.Message):
+    __slots__ = ("topic", "source_tier_id", "missing_partitions", "existed")
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_TIER_ID_FIELD_NUMBER: _ClassVar[int]
+    MISSING_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    EXISTED_FIELD_NUMBER: _ClassVar[int]
+    topic: TopicDescription
+    source_tier_id: str
+    missing_partitions: _containers.RepeatedScalarFieldContainer[int]
+    existed: bool
+    def __init__(self, topic: _Optional[_Union[TopicDescription, _Mapping]] = ..., source_tier_id: _Optional[str] = ..., missing_partitions: _Optional[_Iterable[int]] = ..., existed: bool = ...) -> None: ...

@@ -44,6 +44,11 @@ class AdminServiceStub(object):
                 request_serializer=taffrail_dot_v1_dot_admin__service__pb2.DeleteTopicRequest.SerializeToString,
                 response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.DeleteTopicResponse.FromString,
                 _registered_method=True)
+        self.RestoreTopic = channel.unary_unary(
+                '/taffrail.v1.AdminService/RestoreTopic',
+                request_serializer=taffrail_dot_v1_dot_admin__service__pb2.RestoreTopicRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.RestoreTopicResponse.FromString,
+                _registered_method=True)
         self.ListTopics = channel.unary_unary(
                 '/taffrail.v1.AdminService/ListTopics',
                 request_serializer=taffrail_dot_v1_dot_admin__service__pb2.ListTopicsRequest.SerializeToString,
@@ -181,6 +186,12 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def DeleteTopic(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def RestoreTopic(self, request, context):
         """Missing associated documentation comment in .proto file."""
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -348,6 +359,11 @@ def add_AdminServiceServicer_to_server(servicer, server):
                     servicer.DeleteTopic,
                     request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.DeleteTopicRequest.FromString,
                     response_serializer=taffrail_dot_v1_dot_admin__service__pb2.DeleteTopicResponse.SerializeToString,
+            ),
+            'RestoreTopic': grpc.unary_unary_rpc_method_handler(
+                    servicer.RestoreTopic,
+                    request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.RestoreTopicRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_admin__service__pb2.RestoreTopicResponse.SerializeToString,
             ),
             'ListTopics': grpc.unary_unary_rpc_method_handler(
                     servicer.ListTopics,
@@ -529,6 +545,33 @@ class AdminService(object):
             '/taffrail.v1.AdminService/DeleteTopic',
             taffrail_dot_v1_dot_admin__service__pb2.DeleteTopicRequest.SerializeToString,
             taffrail_dot_v1_dot_admin__service__pb2.DeleteTopicResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def RestoreTopic(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.AdminService/RestoreTopic',
+            taffrail_dot_v1_dot_admin__service__pb2.RestoreTopicRequest.SerializeToString,
+            taffrail_dot_v1_dot_admin__service__pb2.RestoreTopicResponse.FromString,
             options,
             channel_credentials,
             insecure,

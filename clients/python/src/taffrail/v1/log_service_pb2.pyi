@@ -440,7 +440,7 @@ class ListOffsetsRequest(_message.Message):
     def __init__(self, queries: _Optional[_Iterable[_Union[OffsetQuery, _Mapping]]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., routing: _Optional[_Union[Routing, str]] = ...) -> None: ...
 
 class OffsetQuery(_message.Message):
-    __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset", "end_of_epoch", "highest_timestamp", "records_before", "include_log_start")
+    __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset", "end_of_epoch", "highest_timestamp", "records_before", "include_log_start", "estimate_remote", "append_time")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
@@ -452,6 +452,8 @@ class OffsetQuery(_message.Message):
     HIGHEST_TIMESTAMP_FIELD_NUMBER: _ClassVar[int]
     RECORDS_BEFORE_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_LOG_START_FIELD_NUMBER: _ClassVar[int]
+    ESTIMATE_REMOTE_FIELD_NUMBER: _ClassVar[int]
+    APPEND_TIME_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     topic_id: str
@@ -463,7 +465,9 @@ class OffsetQuery(_message.Message):
     highest_timestamp: bool
     records_before: RecordsBefore
     include_log_start: bool
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., anchor: _Optional[_Union[Anchor, str]] = ..., timestamp_ms: _Optional[int] = ..., offset: _Optional[int] = ..., end_of_epoch: _Optional[int] = ..., highest_timestamp: bool = ..., records_before: _Optional[_Union[RecordsBefore, _Mapping]] = ..., include_log_start: bool = ...) -> None: ...
+    estimate_remote: bool
+    append_time: bool
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ..., leader_epoch: _Optional[int] = ..., anchor: _Optional[_Union[Anchor, str]] = ..., timestamp_ms: _Optional[int] = ..., offset: _Optional[int] = ..., end_of_epoch: _Optional[int] = ..., highest_timestamp: bool = ..., records_before: _Optional[_Union[RecordsBefore, _Mapping]] = ..., include_log_start: bool = ..., estimate_remote: bool = ..., append_time: bool = ...) -> None: ...
 
 class RecordsBefore(_message.Message):
     __slots__ = ("offset", "count")

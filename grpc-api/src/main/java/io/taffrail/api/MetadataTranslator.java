@@ -46,6 +46,8 @@ public final class MetadataTranslator {
             proto.setMoveThrottle(throttle);
         } else if (change instanceof MetadataChange.AccessChanged changed) {
             proto.setAccess(AccessTranslator.toProto(changed.change()));
+        } else if (change instanceof MetadataChange.TierChanged changed) {
+            proto.setTier(TierTranslator.toProto(changed.change()));
         }
         return proto.build();
     }
@@ -103,6 +105,10 @@ public final class MetadataTranslator {
                     new MetadataChange.MoveThrottleChanged(throttle(proto.getMoveThrottle()));
             case ACCESS ->
                     new MetadataChange.AccessChanged(AccessTranslator.toModel(proto.getAccess()));
+            case TIER ->
+                    TierTranslator.toModel(proto.getTier())
+                            .map(MetadataChange.TierChanged::new)
+                            .orElse(null);
             case CHANGE_NOT_SET -> null;
         };
     }

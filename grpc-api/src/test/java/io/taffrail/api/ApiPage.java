@@ -15,6 +15,7 @@ import com.google.protobuf.Descriptors.ServiceDescriptor;
 import io.taffrail.api.v1.AdminServiceProto;
 import io.taffrail.api.v1.GroupServiceProto;
 import io.taffrail.api.v1.LogServiceProto;
+import io.taffrail.api.v1.QueueServiceProto;
 import io.taffrail.api.v1.RecordsProto;
 import io.taffrail.api.v1.TransactionServiceProto;
 import io.taffrail.model.LogError;
@@ -30,6 +31,7 @@ final class ApiPage {
             List.of(
                     LogServiceProto.getDescriptor(),
                     GroupServiceProto.getDescriptor(),
+                    QueueServiceProto.getDescriptor(),
                     TransactionServiceProto.getDescriptor(),
                     AdminServiceProto.getDescriptor(),
                     RecordsProto.getDescriptor());

@@ -36,7 +36,7 @@ class ContractTest {
     /** Pattern for the names of methods that change something, by their first word. */
     private static final String ADMIN_WRITE =
             "(Create|Delete|Alter|Reassign|Elect|Decommission|Unregister|Replace|Add|Remove|Finalize"
-                    + "|Transfer|Accept).*";
+                    + "|Transfer|Accept|Restore).*";
 
     static Stream<Descriptor> messages() {
         return FILES.stream().flatMap(file -> file.getMessageTypes().stream());
@@ -99,6 +99,7 @@ class ContractTest {
                 .containsExactly(
                         "CreateTopic",
                         "DeleteTopic",
+                        "RestoreTopic",
                         "ListTopics",
                         "DescribeTopic",
                         "AlterTopicConfig",

@@ -87,6 +87,12 @@ public final class FeatureLevel {
     /** Level at which a new partition gets all its replicas while some brokers are down. */
     public static final int ABSENT_REPLICAS = 4;
 
+    /** Level with tiered topics, their settings and their commands. */
+    public static final int TIERS = 4;
+
+    /** Level with work queues, whose records are in {@code __groups}. */
+    public static final int QUEUES = 4;
+
     /** Highest level that this software supports. */
     public static final int MAX = 4;
 
@@ -94,6 +100,9 @@ public final class FeatureLevel {
 
     /** Returns the level from which a topic may have a setting. */
     public static int ofSetting(String name) {
+        if (TopicSetting.named(name).filter(TopicSetting::isOfTiers).isPresent()) {
+            return TIERS;
+        }
         boolean isNew =
                 InertSettings.isInert(name)
                         || Stream.of(

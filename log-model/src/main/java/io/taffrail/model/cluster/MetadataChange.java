@@ -3,6 +3,7 @@ package io.taffrail.model.cluster;
 
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.tier.TierChange;
 import java.util.OptionalLong;
 
 /**
@@ -44,4 +45,7 @@ public sealed interface MetadataChange {
 
     /** Change of rules and quotas. */
     record AccessChanged(AccessChange change) implements MetadataChange {}
+
+    /** Change of the tiers. */
+    record TierChanged(TierChange change) implements MetadataChange {}
 }

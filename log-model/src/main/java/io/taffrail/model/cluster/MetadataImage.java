@@ -8,6 +8,7 @@ import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.Quota;
+import io.taffrail.model.tier.Tiers;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -30,6 +31,7 @@ public final class MetadataImage {
                     1,
                     OptionalLong.empty(),
                     AccessPolicy.EMPTY,
+                    Tiers.EMPTY,
                     TreePMap.empty(),
                     HashTreePMap.empty(),
                     TreePMap.empty());
@@ -38,6 +40,7 @@ public final class MetadataImage {
     private final int featureLevel;
     private final OptionalLong moveThrottle;
     private final AccessPolicy access;
+    private final Tiers tiers;
     private final PSortedMap<Integer, BrokerEntry> brokers;
     private final PMap<TopicId, TopicImage> topics;
     private final PSortedMap<String, TopicId> topicIds;
@@ -47,6 +50,7 @@ public final class MetadataImage {
             int featureLevel,
             OptionalLong moveThrottle,
             AccessPolicy access,
+            Tiers tiers,
             PSortedMap<Integer, BrokerEntry> brokers,
             PMap<TopicId, TopicImage> topics,
             PSortedMap<String, TopicId> topicIds) {
@@ -54,6 +58,7 @@ public final class MetadataImage {
         this.featureLevel = featureLevel;
         this.moveThrottle = moveThrottle;
         this.access = access;
+        this.tiers = tiers;
         this.brokers = brokers;
         this.topics = topics;
         this.topicIds = topicIds;
@@ -94,6 +99,10 @@ public final class MetadataImage {
     /** Returns the rules and quotas. It is the same object until they change. */
     public AccessPolicy access() {
         return access;
+    }
+
+    public Tiers tiers() {
+        return tiers;
     }
 
     /** Returns the registered brokers, ordered by id. */
@@ -152,12 +161,14 @@ public final class MetadataImage {
                 action.accept(new MetadataChange.PartitionChanged(partition));
             }
         }
+        tiers.forEachChange(
+                topicIds.values(), change -> action.accept(new MetadataChange.TierChanged(change)));
     }
 
     /** Returns the same state with a newer version. */
     public MetadataImage at(MetadataVersion newer) {
         return new MetadataImage(
-                newer, featureLevel, moveThrottle, access, brokers, topics, topicIds);
+                newer, featureLevel, moveThrottle, access, tiers, brokers, topics, topicIds);
     }
 
     /**
@@ -188,6 +199,7 @@ public final class MetadataImage {
                     featureLevel,
                     changed.bytesPerSecond(),
                     access,
+                    tiers,
                     brokers,
                     topics,
                     topicIds);
@@ -198,18 +210,37 @@ public final class MetadataImage {
                     featureLevel,
                     moveThrottle,
                     access.apply(changed.change()),
+                    tiers,
+                    brokers,
+                    topics,
+                    topicIds);
+        }
+        if (change instanceof MetadataChange.TierChanged changed) {
+            return new MetadataImage(
+                    version,
+                    featureLevel,
+                    moveThrottle,
+                    access,
+                    tiers.apply(changed.change()),
                     brokers,
                     topics,
                     topicIds);
         }
         MetadataChange.FeatureLevelChanged changed = (MetadataChange.FeatureLevelChanged) change;
         return new MetadataImage(
-                version, changed.featureLevel(), moveThrottle, access, brokers, topics, topicIds);
+                version,
+                changed.featureLevel(),
+                moveThrottle,
+                access,
+                tiers,
+                brokers,
+                topics,
+                topicIds);
     }
 
     private MetadataImage withBrokers(PSortedMap<Integer, BrokerEntry> changed) {
         return new MetadataImage(
-                version, featureLevel, moveThrottle, access, changed, topics, topicIds);
+                version, featureLevel, moveThrottle, access, tiers, changed, topics, topicIds);
     }
 
     private MetadataImage withTopic(TopicEntry topic) {
@@ -229,6 +260,7 @@ public final class MetadataImage {
                 featureLevel,
                 moveThrottle,
                 access,
+                tiers,
                 brokers,
                 topics.plus(topic.topicId(), image),
                 topicIds.plus(topic.name(), topic.topicId()));
@@ -242,6 +274,7 @@ public final class MetadataImage {
                 featureLevel,
                 moveThrottle,
                 access,
+                tiers,
                 brokers,
                 topics.minus(topicId),
                 topicIds.minus(deleted.topic().name()));
@@ -255,6 +288,7 @@ public final class MetadataImage {
                 featureLevel,
                 moveThrottle,
                 access,
+                tiers,
                 brokers,
                 topics.plus(partition.topicId(), topic.with(partition)),
                 topicIds);
@@ -267,6 +301,7 @@ public final class MetadataImage {
                 && featureLevel == that.featureLevel
                 && moveThrottle.equals(that.moveThrottle)
                 && access.equals(that.access)
+                && tiers.equals(that.tiers)
                 && brokers.equals(that.brokers)
                 && topics.equals(that.topics);
     }

@@ -15,6 +15,9 @@ public record TopicDefaults(Map<TopicSetting, String> values) {
     /** Built-in defaults only. */
     public static final TopicDefaults BUILT_IN = new TopicDefaults(Map.of());
 
+    private static final long TIERED_SEGMENT_BYTES = 128 << 20;
+    private static final long TIERED_SEGMENT_MS = 15 * 60_000;
+
     public TopicDefaults {
         values = Map.copyOf(values);
     }
@@ -22,7 +25,32 @@ public record TopicDefaults(Map<TopicSetting, String> values) {
     /** Returns the value of a setting for a topic with the given settings of its own. */
     public String effective(Map<String, String> own, TopicSetting setting) {
         String value = own.get(setting.key());
-        return value == null ? inherited(setting) : value;
+        return value == null ? inherited(own, setting) : value;
+    }
+
+    /**
+     * Returns the value that a topic with these settings has if it does not set this one. A tiered
+     * topic has smaller segments, and does not follow a cluster's default into compaction (S15).
+     */
+    public String inherited(Map<String, String> own, TopicSetting setting) {
+        if (!isTiered(own)) {
+            return inherited(setting);
+        }
+        return switch (setting) {
+            case SEGMENT_BYTES -> atMost(TIERED_SEGMENT_BYTES, setting);
+            case SEGMENT_MS -> atMost(TIERED_SEGMENT_MS, setting);
+            case CLEANUP_POLICY -> setting.builtIn();
+            default -> inherited(setting);
+        };
+    }
+
+    private String atMost(long limit, TopicSetting setting) {
+        return Long.toString(Math.min(limit, Long.parseLong(inherited(setting))));
+    }
+
+    /** Returns whether a topic with these settings of its own is tiered. */
+    public static boolean isTiered(Map<String, String> own) {
+        return "true".equals(own.get(TopicSetting.REMOTE_STORAGE_ENABLE.key()));
     }
 
     /** Returns the value of a setting for topics that do not set it. */

@@ -101,7 +101,22 @@ public enum TopicSetting {
             "wait",
             "Action if no replica is known to be complete: wait (for an operator) or last-leader"
                     + " (elect the last leader when it returns, and report it).",
-            oneOf("wait", "last-leader"));
+            oneOf("wait", "last-leader")),
+    REMOTE_STORAGE_ENABLE(
+            "remote.storage.enable",
+            "false",
+            "Whether leaders copy closed segments to the object store, so that brokers keep only a tail: true or false. With true, segments default to 128 MiB and 15 minutes.",
+            oneOf("true", "false")),
+    LOCAL_RETENTION_MS(
+            "local.retention.ms",
+            "3600000",
+            "Time in milliseconds that brokers keep an uploaded segment after its last append; -1 or -2: as long as retention.ms.",
+            longFrom(-2)),
+    LOCAL_RETENTION_BYTES(
+            "local.retention.bytes",
+            "-2",
+            "Size in bytes of a tiered partition's log that brokers keep; -1 or -2: as much as retention.bytes.",
+            longFrom(-2));
 
     private final String key;
     private final String builtIn;
@@ -139,9 +154,29 @@ public enum TopicSetting {
         return this == TIMESTAMP;
     }
 
+    /** Returns whether the setting belongs to tiered storage. */
+    public boolean isOfTiers() {
+        return this == REMOTE_STORAGE_ENABLE
+                || this == LOCAL_RETENTION_MS
+                || this == LOCAL_RETENTION_BYTES;
+    }
+
+    /**
+     * Returns whether a node's configuration may have a default for it. Tiering is turned on for
+     * each topic, because the store and the topic are checked at that moment.
+     */
+    public boolean hasClusterDefault() {
+        return this != REMOTE_STORAGE_ENABLE;
+    }
+
     /** Returns the description for people: meaning, unit and range. */
     public String documentation() {
         return documentation;
+    }
+
+    /** Returns the settings that {@link #hasClusterDefault}. */
+    public static List<TopicSetting> withClusterDefault() {
+        return Arrays.stream(values()).filter(TopicSetting::hasClusterDefault).toList();
     }
 
     /** Returns the setting with this name, or empty if there is none. */

@@ -4,6 +4,7 @@ package io.taffrail.model.recovery;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataVersion;
+import io.taffrail.model.tier.TierMark;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +43,18 @@ public record Survivor(
             long startOffset,
             long endOffset,
             int lastEpoch,
-            boolean damaged) {
+            boolean damaged,
+            Optional<TierMark> tier) {
+        /** Creates the extent of a log that is not tiered. */
+        public Log(
+                TopicPartition partition,
+                long startOffset,
+                long endOffset,
+                int lastEpoch,
+                boolean damaged) {
+            this(partition, startOffset, endOffset, lastEpoch, damaged, Optional.empty());
+        }
+
         /** Creates the extent of a log without known damage. */
         public Log(TopicPartition partition, long startOffset, long endOffset, int lastEpoch) {
             this(partition, startOffset, endOffset, lastEpoch, false);

@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.tier;
+
+/**
+ * Tier from which a topic was restored or recovered. Its manifests refer to objects there.
+ *
+ * @param partitions number of partitions that the topic had at that time
+ * @param takenOver whether an operator has told the next tier that the cluster of this one is gone
+ */
+public record FormerTier(TierId tierId, int partitions, boolean takenOver) {}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.tier;
+
+/**
+ * Name of an object of one partition. No name is used twice, because an epoch has one leader, which
+ * takes a new counter for each attempt (S2).
+ */
+public record ObjectName(TierId tierId, int leaderEpoch, long counter) {
+    /** Returns whether both names are of one tier, and this one was taken first. */
+    public boolean isBefore(ObjectName other) {
+        return tierId.equals(other.tierId)
+                && (leaderEpoch == other.leaderEpoch
+                        ? counter < other.counter
+                        : leaderEpoch < other.leaderEpoch);
+    }
+}

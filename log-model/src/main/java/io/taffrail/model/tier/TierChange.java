@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.tier;
+
+import io.taffrail.model.TopicId;
+import java.util.UUID;
+
+/** Change of {@link Tiers}. */
+public sealed interface TierChange {
+    /** Change of the store that all brokers must use (S13). */
+    record StoreAdopted(UUID storeId) implements TierChange {}
+
+    /** Change for a topic that became tiered, or whose place has changed. Its states stay. */
+    record TopicPlaced(TopicTier tier) implements TierChange {}
+
+    /** Change for a topic that is no longer tiered. Its states are removed. */
+    record TopicRemoved(TopicId topicId) implements TierChange {}
+
+    /** Change of one partition. It does not raise the partition epoch. */
+    record StateChanged(TopicId topicId, int partition, TierState state) implements TierChange {}
+
+    /** Change for a tier whose objects must be deleted (S7). */
+    record Retired(TierId tierId, long timeMs) implements TierChange {}
+
+    /** Change for a retired tier that is known to be empty. */
+    record Forgotten(TierId tierId) implements TierChange {}
+}
