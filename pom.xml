@@ -21,6 +21,7 @@
     <module>log-model</module>
     <module>grpc-api</module>
     <module>log-store</module>
+    <module>tier-store</module>
     <module>integration-tests/support</module>
     <module>ratis-controller</module>
     <module>broker-node</module>
@@ -40,6 +41,7 @@
     <!-- Every version of every library and tool is in this block and nowhere else. -->
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
+    <aws-sdk.version>2.59.7</aws-sdk.version>
     <bouncycastle.version>1.87</bouncycastle.version> <!-- issues the certificates of dev-cluster -->
     <buf.version>1.75.0</buf.version> <!-- an npm package; checks the .proto files -->
     <errorprone.version>2.42.0</errorprone.version> <!-- the newest that runs on JDK 17 -->
@@ -72,6 +74,9 @@
     <proto-google-common-protos.version>2.81.0</proto-google-common-protos.version>
     <protobuf.version>4.36.2</protobuf.version>
     <ratis.version>3.3.0</ratis.version>
+    <jnats.version>2.26.4</jnats.version> <!-- client of a peer in benchmarks -->
+    <nats-server.version>2.15.3</nats-server.version> <!-- a Go module; a peer in benchmarks -->
+    <seaweedfs.version>4.18</seaweedfs.version> <!-- a package of conda-forge; the S3 server of the suite tier -->
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml.version>2.5</snakeyaml.version> <!-- as Jackson needs it -->
     <snappy.version>1.1.10.12</snappy.version>
@@ -113,7 +118,7 @@
     <!-- A suite is a JUnit tag (.ci/suites). Plain `mvn verify` runs the tests without one. -->
     <suite></suite>
     <test.suite.argument>-Dsuite=${suite}</test.suite.argument> <!-- the enforcer cannot check an empty property -->
-    <test.excluded.groups>processes,clients,tools,upgrade,faults,seeds,soak,fuzz</test.excluded.groups>
+    <test.excluded.groups>processes,clients,tools,upgrade,faults,tier,seeds,soak,fuzz</test.excluded.groups>
     <test.groups></test.groups>
     <!-- Tests provoke errors on purpose. Their output goes to target/surefire-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -184,6 +189,11 @@
       <dependency>
         <groupId>io.taffrail</groupId>
         <artifactId>log-store</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.taffrail</groupId>
+        <artifactId>tier-store</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -266,6 +276,49 @@
         <groupId>org.apache.ratis</groupId>
         <artifactId>ratis-metrics-default</artifactId>
         <version>${ratis.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>s3</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>sts</artifactId>
+        <version>${aws-sdk.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>apache5-client</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>software.amazon.awssdk</groupId>
+            <artifactId>netty-nio-client</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>software.amazon.awssdk</groupId>
+        <artifactId>url-connection-client</artifactId>
+        <version>${aws-sdk.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
@@ -372,6 +425,11 @@
         <groupId>org.apache.kafka</groupId>
         <artifactId>kafka-clients</artifactId>
         <version>${kafka.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.nats</groupId>
+        <artifactId>jnats</artifactId>
+        <version>${jnats.version}</version>
       </dependency>
       <dependency>
         <groupId>io.kubernetes</groupId>
@@ -560,6 +618,7 @@
             <excludedEnvironmentVariables>TAFFRAIL_BOOTSTRAP,TAFFRAIL_PROFILE,TAFFRAIL_CLIENT_CONFIG,TAFFRAIL_CLIENT_TLS_CA,TAFFRAIL_CLIENT_TLS_CERT,TAFFRAIL_CLIENT_TLS_KEY,TAFFRAIL_CLIENT_TOKEN_FILE</excludedEnvironmentVariables>
             <environmentVariables>
               <XDG_CONFIG_HOME>${project.build.directory}</XDG_CONFIG_HOME>
+              <AWS_EC2_METADATA_DISABLED>true</AWS_EC2_METADATA_DISABLED>
             </environmentVariables>
             <trimStackTrace>false</trimStackTrace>
             <groups>${test.groups}</groups>
@@ -595,7 +654,7 @@
                 </requireMavenVersion>
                 <requireProperty>
                   <property>test.suite.argument</property>
-                  <regex>-Dsuite=(|processes|clients|tools|upgrade|faults|seeds|soak|fuzz)</regex>
+                  <regex>-Dsuite=(|processes|clients|tools|upgrade|faults|tier|seeds|soak|fuzz)</regex>
                   <regexMessage>There is no suite "${suite}". The file .ci/suites lists them.</regexMessage>
                 </requireProperty>
                 <banDuplicatePomDependencyVersions/>

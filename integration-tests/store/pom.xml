@@ -26,6 +26,16 @@
     </dependency>
     <dependency>
       <groupId>io.taffrail</groupId>
+      <artifactId>tier-store</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.taffrail</groupId>
+      <artifactId>grpc-api</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.taffrail</groupId>
       <artifactId>test-support</artifactId>
       <scope>test</scope>
     </dependency>

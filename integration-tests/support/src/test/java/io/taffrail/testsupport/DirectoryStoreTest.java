@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.testsupport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.logstore.files.NioFileSystem;
+import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.DirectoryStore;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException.Kind;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class DirectoryStoreTest extends ObjectStoreContract {
+    @TempDir private Path folder;
+
+    private Path root() {
+        return folder.resolve("volume/tier");
+    }
+
+    @Override
+    ObjectStore newStore() {
+        return new DirectoryStore(new NioFileSystem(), root());
+    }
+
+    @Test
+    void takesAMissingRootForAnOutage() throws IOException {
+        assertFails(Kind.UNAVAILABLE, () -> store.get("a", 0, 1));
+        assertThat(store.list("", "")).isEmpty();
+        store.delete("a");
+        assertThat(folder).isEmptyDirectory();
+    }
+
+    @Test
+    void sortsAFolderAsItsKeysDo() throws IOException {
+        put("a/b", "a-b", "a0");
+        assertThat(keys("", "")).containsExactly("a-b", "a/b", "a0");
+        assertThat(keys("", "a-b")).containsExactly("a/b", "a0");
+    }
+
+    @Test
+    void deletesOnlyUnfinishedFilesThatAreStale() throws IOException {
+        Path unfinished = Files.createDirectories(root().resolve("_unfinished"));
+        Path stale = Files.createFile(unfinished.resolve("1000-a"));
+        Path fresh = Files.createFile(unfinished.resolve(System.currentTimeMillis() + "-a"));
+
+        put("a");
+
+        assertThat(stale).doesNotExist();
+        assertThat(fresh).exists();
+        assertThat(keys("", "")).containsExactly("a");
+    }
+
+    @Test
+    void putsIntoAFolderThatAnotherProcessEmpties() throws Exception {
+        ExecutorService threads = Executors.newCachedThreadPool();
+        try {
+            for (Future<Void> each :
+                    threads.invokeAll(List.of(churn("t/0/a"), churn("t/0/b"), churn("t/1/a")))) {
+                each.get();
+            }
+        } finally {
+            threads.shutdown();
+        }
+        assertThat(root().resolve("t")).doesNotExist();
+    }
+
+    private Callable<Void> churn(String key) {
+        return () -> {
+            ObjectStore own = newStore();
+            for (int i = 0; i < 200; i++) {
+                own.put(key, Content.of(SMALL));
+                assertThat(own.list("", "")).anyMatch(object -> object.key().equals(key));
+                own.delete(key);
+            }
+            return null;
+        };
+    }
+}

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.bucket;
+
+import io.taffrail.api.TierTranslator;
+import io.taffrail.api.internal.v1.TierManifest;
+import io.taffrail.api.internal.v1.TierTopic;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TopicTier;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.stream.IntStream;
+
+/**
+ * Topics in a store, found from their manifests alone. Thread-safe. Futures fail with a {@link
+ * StoreException} if the store does.
+ *
+ * @param threads executor for requests, which block
+ */
+public record Bucket(ObjectStore store, Executor threads) {
+    /** Number of partitions that are tried for the description of a topic. */
+    private static final int SAMPLES = 5;
+
+    /**
+     * Folder of a tier.
+     *
+     * @param partitions number of partitions, as far as one manifest and the folders show it
+     */
+    public record Folder(String topic, TopicTier tier, int partitions) {}
+
+    /**
+     * Folders of a store.
+     *
+     * @param readable those with a manifest, ordered by the topic's name
+     * @param unreadable reason for each one whose manifests are damaged or missing
+     */
+    public record Contents(List<Folder> readable, SortedMap<TierId, String> unreadable) {
+        /**
+         * Returns the tier that has taken over {@code tierId}, so that this one is no longer whole.
+         */
+        public Optional<TierId> successorOf(TierId tierId) {
+            return readable.stream()
+                    .map(Folder::tier)
+                    .filter(tier -> !tier.tierId().equals(tierId) && tier.owned().contains(tierId))
+                    .map(TopicTier::tierId)
+                    .findFirst();
+        }
+    }
+
+    private record Sample(TierId tierId, Optional<Folder> folder, Optional<String> failure) {}
+
+    /** Partition without its nodes, which would take too much memory for a large topic. */
+    private record Summary(StoredTopic.Partition partition, TierTopic topic, long metadataIndex) {}
+
+    /** Finds all tiers. Reads one manifest of each. */
+    public CompletableFuture<Contents> contents() {
+        return Lanes.call("", store::folders, threads)
+                .thenCompose(
+                        names ->
+                                Lanes.map(
+                                        names.stream()
+                                                .flatMap(name -> TierId.parse(name).stream())
+                                                .toList(),
+                                        this::sample,
+                                        threads))
+                .thenApply(Bucket::contents);
+    }
+
+    private static Contents contents(List<Sample> samples) {
+        SortedMap<TierId, String> unreadable = new TreeMap<>();
+        samples.forEach(
+                sample -> sample.failure.ifPresent(why -> unreadable.put(sample.tierId, why)));
+        List<Folder> readable =
+                samples.stream()
+                        .flatMap(sample -> sample.folder.stream())
+                        .sorted(Comparator.comparing(Folder::topic))
+                        .toList();
+        // The successor of a tier deletes its manifests, and keeps its data.
+        readable.forEach(folder -> unreadable.keySet().removeAll(folder.tier.owned()));
+        return new Contents(readable, unreadable);
+    }
+
+    private Sample sample(TierId tierId) throws StoreException {
+        List<Integer> partitions =
+                partitionsWith(ObjectKey.Kind.MANIFEST, tierId).stream()
+                        .sorted(Comparator.reverseOrder())
+                        .limit(SAMPLES)
+                        .toList();
+        Optional<String> failure = Optional.empty();
+        for (int partition : partitions) {
+            try {
+                Optional<TierManifest> manifest =
+                        new PartitionObjects(store, partition).highestManifest(List.of(tierId));
+                if (manifest.isPresent()) {
+                    TierTopic topic = manifest.get().getTopic();
+                    Folder folder =
+                            new Folder(
+                                    topic.getName(),
+                                    TierTranslator.toModel(topic.getPlace()),
+                                    Math.max(topic.getPartitionCount(), partitions.get(0) + 1));
+                    return new Sample(tierId, Optional.of(folder), Optional.empty());
+                }
+            } catch (StoreException e) {
+                failure = Optional.of(damageOf(e));
+            }
+        }
+        if (failure.isEmpty() && !store.list(tierId + "/", "").isEmpty()) {
+            failure =
+                    Optional.of(
+                            "it has objects but no manifest. That is harmless only if its topic was just created or deleted");
+        }
+        return new Sample(tierId, Optional.empty(), failure);
+    }
+
+    /** Returns the partitions that have objects of a kind in a tier, in ascending order. Blocks. */
+    public List<Integer> partitionsWith(ObjectKey.Kind kind, TierId tierId) throws StoreException {
+        return store.folders(kind.folderIn(tierId)).stream()
+                .filter(name -> name.matches("[0-9]{1,4}"))
+                .map(Integer::valueOf)
+                .sorted()
+                .toList();
+    }
+
+    private static String damageOf(StoreException failure) throws StoreException {
+        if (failure.kind() != StoreException.Kind.DAMAGED) {
+            throw failure;
+        }
+        return failure.getMessage();
+    }
+
+    /** Reads the highest manifest of each partition. */
+    public CompletableFuture<StoredTopic> describe(Folder folder) {
+        return Lanes.map(
+                        IntStream.range(0, folder.partitions).boxed().toList(),
+                        partition -> summary(folder.tier, partition),
+                        threads)
+                .thenCompose(
+                        summaries -> {
+                            TierTopic newest = newest(folder, summaries);
+                            return newest.getPartitionCount()
+                                            > folder.partitions // the sampled manifest was older
+                                    ? describe(
+                                            new Folder(
+                                                    folder.topic,
+                                                    folder.tier,
+                                                    newest.getPartitionCount()))
+                                    : CompletableFuture.completedFuture(topic(newest, summaries));
+                        });
+    }
+
+    private Summary summary(TopicTier tier, int partition) throws StoreException {
+        PartitionObjects objects = new PartitionObjects(store, partition);
+        Optional<TierManifest> found;
+        try {
+            found = objects.highestManifest(tier.lineageOf(partition));
+        } catch (StoreException e) {
+            return withoutManifest(
+                    StoredTopic.Partition.without(
+                            partition, Optional.of(damageOf(e)), Optional.empty()));
+        }
+        Optional<String> loss =
+                objects.hasLostManifest(tier.lineageOf(partition), found)
+                        ? Optional.of("the store has records of it, but their manifest is missing")
+                        : lossOfOldest(objects, found);
+        if (found.isEmpty()) {
+            return withoutManifest(
+                    StoredTopic.Partition.without(partition, Optional.empty(), loss));
+        }
+        boolean isOwn = ObjectKey.of(found.get()).name().tierId().equals(tier.tierId());
+        return new Summary(
+                StoredTopic.Partition.of(found.get(), loss),
+                found.get().getTopic(),
+                isOwn ? found.get().getMetadataIndex() : -1);
+    }
+
+    /** Tries only the oldest object, which lifecycle rules and other clusters delete first. */
+    private static Optional<String> lossOfOldest(
+            PartitionObjects objects, Optional<TierManifest> manifest) throws StoreException {
+        if (manifest.isEmpty()
+                || manifest.get().getNodesCount() == 0
+                || manifest.get().getNodes(0).getPage()) {
+            return Optional.empty();
+        }
+        try {
+            var unused = objects.footer(manifest.get().getNodes(0));
+            return Optional.empty();
+        } catch (StoreException e) {
+            if (!e.isOfObject()) {
+                throw e;
+            }
+            return Optional.of(e.getMessage());
+        }
+    }
+
+    private static Summary withoutManifest(StoredTopic.Partition partition) {
+        return new Summary(partition, TierTopic.getDefaultInstance(), -1);
+    }
+
+    private TierTopic newest(Folder folder, List<Summary> summaries) {
+        return summaries.stream()
+                .filter(each -> each.metadataIndex >= 0)
+                .max(Comparator.comparingLong(Summary::metadataIndex))
+                .orElseThrow(
+                        () ->
+                                new CompletionException(
+                                        new StoreException(
+                                                StoreException.Kind.MISSING,
+                                                "the tier %s in %s was deleted meanwhile"
+                                                        .formatted(
+                                                                folder.tier.tierId(),
+                                                                store.location()))))
+                .topic;
+    }
+
+    private static StoredTopic topic(TierTopic newest, List<Summary> summaries) {
+        return new StoredTopic(
+                newest.getName(),
+                TierTranslator.toModel(newest.getPlace()),
+                newest.getClusterId(),
+                newest.getReplicationFactor(),
+                new TreeMap<>(newest.getConfigsMap()),
+                summaries.stream().map(Summary::partition).toList());
+    }
+}

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.bucket;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Parser;
+import io.taffrail.api.internal.v1.TierFooter;
+import io.taffrail.api.internal.v1.TierManifest;
+import io.taffrail.api.internal.v1.TierNode;
+import io.taffrail.api.internal.v1.TierPage;
+import io.taffrail.api.internal.v1.TierSection;
+import io.taffrail.logstore.files.Checksum;
+import io.taffrail.model.tier.ObjectName;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.Uploaded;
+import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import io.taffrail.tier.store.StoreException.Kind;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+
+/**
+ * Objects of one partition in a store. Every download is compared with the checksum of its
+ * reference (S12). Thread-safe. All methods block.
+ */
+public record PartitionObjects(ObjectStore store, int partition) {
+    private static final int ATTEMPTS = 3;
+
+    private interface Download {
+        ByteBuffer get() throws StoreException;
+    }
+
+    /** Receiver of keys. */
+    public interface KeyVisitor {
+        void visit(ObjectKey key) throws StoreException;
+    }
+
+    /** Returns the manifest that the metadata points to. */
+    public TierManifest manifest(Uploaded pointer) throws StoreException {
+        return manifest(
+                pointer.manifest(), bytes -> Manifests.checksumOf(bytes) == pointer.crc32c());
+    }
+
+    private TierManifest manifest(ObjectName name, Predicate<ByteBuffer> isExpected)
+            throws StoreException {
+        ObjectKey key = new ObjectKey(ObjectKey.Kind.MANIFEST, partition, name);
+        ByteBuffer bytes =
+                checked(
+                        key,
+                        () -> store.getWhole(key.toString(), Manifests.MAX_BYTES),
+                        found -> Manifests.isIntact(found) && isExpected.test(found));
+        try {
+            TierManifest manifest =
+                    Manifests.decode(bytes)
+                            .orElseThrow(
+                                    () ->
+                                            new StoreException(
+                                                    Kind.REFUSED,
+                                                    describe(key)
+                                                            + " is in the format of a later version: upgrade Taffrail"));
+            if (!ObjectKey.of(manifest).equals(key)) {
+                throw new StoreException(
+                        Kind.DAMAGED, describe(key) + " is a copy of " + ObjectKey.of(manifest));
+            }
+            return manifest;
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+            throw new StoreException(Kind.DAMAGED, describe(key) + " is not a manifest", e);
+        }
+    }
+
+    /**
+     * Returns the highest manifest of the first of {@code tiers} that has one. It is complete,
+     * whether or not it was committed (S14).
+     */
+    public Optional<TierManifest> highestManifest(List<TierId> tiers) throws StoreException {
+        for (int attempt = 1; ; attempt++) {
+            Optional<ObjectName> name = highestName(tiers);
+            try {
+                return name.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(manifest(name.get(), any -> true));
+            } catch (StoreException e) {
+                if (e.kind() != Kind.MISSING
+                        || attempt == ATTEMPTS) { // else a running leader has replaced it
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private Optional<ObjectName> highestName(List<TierId> tiers) throws StoreException {
+        List<ObjectName> names = new ArrayList<>();
+        for (int i = 0; i < tiers.size() && names.isEmpty(); i++) {
+            forEachKey(
+                    ObjectKey.Kind.MANIFEST.folderIn(tiers.get(i), partition),
+                    key -> names.add(key.name()));
+        }
+        return names.isEmpty() ? Optional.empty() : Optional.of(names.get(names.size() - 1));
+    }
+
+    /**
+     * Returns whether a tier has data of this partition but no manifest, so that a restore would
+     * lack these records.
+     *
+     * @param highest result of {@link #highestManifest} for these tiers
+     */
+    public boolean hasLostManifest(List<TierId> tiers, Optional<TierManifest> highest)
+            throws StoreException {
+        Optional<TierId> found = highest.map(manifest -> ObjectKey.of(manifest).name().tierId());
+        for (TierId tierId : tiers) {
+            if (found.equals(Optional.of(tierId))) {
+                return false;
+            }
+            if (!store.list(ObjectKey.Kind.DATA.folderIn(tierId, partition), "").isEmpty()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Visits the objects in a folder in the order of their names, without foreign files. */
+    public void forEachKey(String folder, KeyVisitor visitor) throws StoreException {
+        List<ObjectStore.Listed> page = store.list(folder, "");
+        while (!page.isEmpty()) {
+            for (ObjectStore.Listed listed : page) {
+                Optional<ObjectKey> key = ObjectKey.parse(listed.key());
+                if (key.isPresent()) {
+                    visitor.visit(key.get());
+                }
+            }
+            page = store.list(folder, page.get(page.size() - 1).key());
+        }
+    }
+
+    /** Stores a manifest, reads it back, and returns the pointer to it. */
+    public Uploaded put(TierManifest manifest) throws StoreException {
+        byte[] bytes = Manifests.encode(manifest);
+        store.put(ObjectKey.of(manifest).toString(), Content.of(bytes));
+        Uploaded pointer =
+                Manifests.pointerTo(manifest, Manifests.checksumOf(ByteBuffer.wrap(bytes)));
+        var unused = manifest(pointer);
+        return pointer;
+    }
+
+    /** Returns the data objects of a page. */
+    public List<TierNode> page(TierNode page) throws StoreException {
+        return index(page, TierPage.parser()).getNodesList();
+    }
+
+    public TierFooter footer(TierNode object) throws StoreException {
+        return index(object, TierFooter.parser());
+    }
+
+    private <T> T index(TierNode node, Parser<T> parser) throws StoreException {
+        try {
+            return parser.parseFrom(section(node, node.getIndex()));
+        } catch (InvalidProtocolBufferException e) {
+            throw new StoreException(
+                    Kind.DAMAGED, describe(keyOf(node)) + " has an invalid index", e);
+        }
+    }
+
+    /** Returns a range of an object, such as a chunk. */
+    public ByteBuffer section(TierNode node, TierSection section) throws StoreException {
+        if (section.getBytes() == 0) {
+            return ByteBuffer.allocate(0); // HTTP has no empty range
+        }
+        ObjectKey key = keyOf(node);
+        return checked(
+                key,
+                () -> store.get(key.toString(), section.getPosition(), section.getBytes()),
+                bytes -> Checksum.of(bytes) == section.getCrc32C());
+    }
+
+    /**
+     * Downloads again after a mismatch. The object is damaged only if the same bytes come twice.
+     */
+    private ByteBuffer checked(ObjectKey key, Download download, Predicate<ByteBuffer> isIntact)
+            throws StoreException {
+        Set<Integer> wrong = new HashSet<>();
+        while (wrong.size() < ATTEMPTS) {
+            ByteBuffer bytes = download.get();
+            if (isIntact.test(bytes)) {
+                return bytes;
+            }
+            if (!wrong.add(Checksum.of(bytes))) {
+                throw new StoreException(
+                        Kind.DAMAGED, describe(key) + " does not match its checksum");
+            }
+        }
+        throw new StoreException(
+                Kind.UNAVAILABLE,
+                describe(key)
+                        + " arrived with other damage each time: check the network and the store");
+    }
+
+    public ObjectKey keyOf(TierNode node) {
+        return ObjectKey.of(partition, node);
+    }
+
+    /** Returns an object's name for messages. */
+    public String describe(ObjectKey key) {
+        return "the object " + key + " in " + store.location();
+    }
+}

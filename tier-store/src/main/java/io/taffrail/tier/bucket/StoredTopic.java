@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.bucket;
+
+import io.taffrail.api.internal.v1.TierManifest;
+import io.taffrail.model.tier.TopicTier;
+import io.taffrail.tier.format.Manifests;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Topic in a store, as its newest manifest describes it.
+ *
+ * @param clusterId cluster that wrote that manifest
+ * @param partitions all partitions, in order
+ */
+public record StoredTopic(
+        String name,
+        TopicTier tier,
+        String clusterId,
+        int replicationFactor,
+        SortedMap<String, String> configs,
+        List<Partition> partitions) {
+
+    /**
+     * Records that a restore of one partition would give.
+     *
+     * @param writeTimeMs time of its highest manifest; empty if it has none that can be read
+     * @param expiryTimeMs time from which retention counts the age of its oldest object
+     * @param failure reason why its highest manifest cannot be read
+     * @param loss reason why a restore would lack records that were uploaded
+     */
+    public record Partition(
+            int partition,
+            long logStartOffset,
+            long endOffset,
+            long bytes,
+            OptionalLong writeTimeMs,
+            OptionalLong expiryTimeMs,
+            Optional<String> failure,
+            Optional<String> loss) {
+        static Partition without(int partition, Optional<String> failure, Optional<String> loss) {
+            return new Partition(
+                    partition, 0, 0, 0, OptionalLong.empty(), OptionalLong.empty(), failure, loss);
+        }
+
+        static Partition of(TierManifest manifest, Optional<String> loss) {
+            return new Partition(
+                    manifest.getPartition(),
+                    manifest.getLogStartOffset(),
+                    manifest.getEnd().getOffset(),
+                    Manifests.bytesOf(manifest),
+                    OptionalLong.of(manifest.getWriteTimeMs()),
+                    manifest.getNodesList().stream()
+                            .mapToLong(node -> node.getExtent().getMaxAppendTimeMs())
+                            .findFirst(),
+                    Optional.empty(),
+                    loss);
+        }
+
+        /** Returns whether the store has no manifest of this partition. */
+        public boolean isMissing() {
+            return writeTimeMs.isEmpty() && failure.isEmpty();
+        }
+    }
+
+    public StoredTopic {
+        configs = Collections.unmodifiableSortedMap(new TreeMap<>(configs));
+        partitions = List.copyOf(partitions);
+    }
+
+    public long bytes() {
+        return partitions.stream().mapToLong(Partition::bytes).sum();
+    }
+
+    /** Returns the time of the newest manifest. */
+    public long writeTimeMs() {
+        return partitions.stream().mapToLong(each -> each.writeTimeMs.orElse(0)).max().orElse(0);
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.bucket;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.taffrail.model.tier.TierId;
+import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import java.util.List;
+
+/**
+ * Object in a tier that names the tier that has taken it over. If the former cluster comes back, it
+ * must neither trust nor delete what is there (S14). All methods block.
+ */
+public final class TakeOverMarker {
+    private TakeOverMarker() {}
+
+    private static String folderIn(TierId tierId) {
+        return tierId + "/taken-over/";
+    }
+
+    public static void create(ObjectStore store, TierId former, TierId successor)
+            throws StoreException {
+        store.put(
+                folderIn(former) + successor,
+                Content.of("taffrail-taken-over 1\n".getBytes(UTF_8)));
+    }
+
+    public static void delete(ObjectStore store, TierId former, TierId successor)
+            throws StoreException {
+        store.delete(folderIn(former) + successor);
+    }
+
+    /** Returns the tiers that have taken over this one. There is more than one after a failure. */
+    public static List<TierId> successorsOf(ObjectStore store, TierId tierId)
+            throws StoreException {
+        String folder = folderIn(tierId);
+        return store.list(folder, "").stream()
+                .flatMap(object -> TierId.parse(object.key().substring(folder.length())).stream())
+                .toList();
+    }
+
+    /** Throws a refusal if a tier was taken over. */
+    public static void requireNone(ObjectStore store, TierId tierId, String topic)
+            throws StoreException {
+        List<TierId> successors = successorsOf(store, tierId);
+        if (!successors.isEmpty()) {
+            throw new StoreException(
+                    StoreException.Kind.REFUSED,
+                    "another cluster has taken over the topic '%s' and deletes its objects, so this one no longer uploads it. Move its clients there, and delete it here (%s has the object %s%s)"
+                            .formatted(
+                                    topic, store.location(), folderIn(tierId), successors.get(0)));
+        }
+    }
+}

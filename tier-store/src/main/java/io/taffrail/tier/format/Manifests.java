@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.format;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.taffrail.api.TierTranslator;
+import io.taffrail.api.internal.v1.TierEnd;
+import io.taffrail.api.internal.v1.TierEpoch;
+import io.taffrail.api.internal.v1.TierManifest;
+import io.taffrail.api.internal.v1.TierPointer;
+import io.taffrail.logstore.files.Checksum;
+import io.taffrail.model.OffsetAndEpoch;
+import io.taffrail.model.tier.Uploaded;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Bytes of manifests, and what follows from a manifest alone. Pure. */
+public final class Manifests {
+    /** Limit for a download. A manifest with a petabyte has less than a tenth of it. */
+    public static final int MAX_BYTES = 64 << 20;
+
+    private static final int MAGIC = 0x5446544D;
+    private static final int VERSION = 1;
+    private static final int HEADER_BYTES = 2 * Integer.BYTES;
+
+    private Manifests() {}
+
+    /** Returns the manifest of a partition without objects, as the base of its first one. */
+    public static TierManifest empty(int partition) {
+        return TierManifest.newBuilder()
+                .setPartition(partition)
+                .setEnd(TierEnd.newBuilder().setLastEpoch(-1))
+                .build();
+    }
+
+    public static byte[] encode(TierManifest manifest) {
+        ByteBuffer bytes =
+                ByteBuffer.allocate(HEADER_BYTES + manifest.getSerializedSize() + Integer.BYTES);
+        bytes.putInt(MAGIC).putInt(VERSION).put(manifest.toByteArray());
+        return bytes.putInt(Checksum.of(bytes.duplicate().flip())).array();
+    }
+
+    /** Returns whether the bytes of a manifest match the checksum at their end. */
+    public static boolean isIntact(ByteBuffer bytes) {
+        return bytes.limit() >= HEADER_BYTES + Integer.BYTES
+                && bytes.getInt(0) == MAGIC
+                && checksumOf(bytes) == Checksum.of(bytes.slice(0, bytes.limit() - Integer.BYTES));
+    }
+
+    /** Returns the checksum that intact bytes of a manifest end with. */
+    public static int checksumOf(ByteBuffer bytes) {
+        return bytes.getInt(bytes.limit() - Integer.BYTES);
+    }
+
+    /** Reads intact bytes. Returns empty if a later version wrote them in another format. */
+    public static Optional<TierManifest> decode(ByteBuffer bytes)
+            throws InvalidProtocolBufferException {
+        return bytes.getInt(Integer.BYTES) == VERSION
+                ? Optional.of(
+                        TierManifest.parseFrom(
+                                bytes.slice(
+                                        HEADER_BYTES,
+                                        bytes.limit() - HEADER_BYTES - Integer.BYTES)))
+                : Optional.empty();
+    }
+
+    /** Returns the pointer to a manifest with this checksum. */
+    public static Uploaded pointerTo(TierManifest manifest, int crc32c) {
+        return TierTranslator.toModel(
+                TierPointer.newBuilder()
+                        .setManifest(manifest.getName())
+                        .setCrc32C(crc32c)
+                        .setEnd(manifest.getEnd())
+                        .setBytes(bytesOf(manifest))
+                        .build());
+    }
+
+    /** Returns the size of all entries. */
+    public static long bytesOf(TierManifest manifest) {
+        return manifest.getNodesList().stream()
+                .mapToLong(node -> node.getExtent().getBytes())
+                .sum();
+    }
+
+    /** Returns the leader epoch of the entry that holds {@code offset}. */
+    public static OptionalInt epochOf(TierManifest manifest, long offset) {
+        return manifest.getEpochsList().stream()
+                .filter(
+                        epoch ->
+                                epoch.getStartOffset() <= offset
+                                        && offset < manifest.getEnd().getOffset())
+                .mapToInt(TierEpoch::getLeaderEpoch)
+                .max();
+    }
+
+    /** Returns the largest epoch at or below {@code leaderEpoch}, and its end in this manifest. */
+    public static Optional<OffsetAndEpoch> endOfEpoch(TierManifest manifest, int leaderEpoch) {
+        long endOffset = manifest.getEnd().getOffset();
+        for (int i = manifest.getEpochsCount() - 1; i >= 0; i--) {
+            TierEpoch epoch = manifest.getEpochs(i);
+            if (epoch.getLeaderEpoch() <= leaderEpoch) {
+                return Optional.of(new OffsetAndEpoch(endOffset, epoch.getLeaderEpoch()));
+            }
+            endOffset = epoch.getStartOffset();
+        }
+        return Optional.empty();
+    }
+}

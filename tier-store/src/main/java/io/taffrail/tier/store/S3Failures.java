@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.store;
+
+import io.taffrail.model.PlainText;
+import io.taffrail.tier.store.StoreException.Kind;
+import java.net.UnknownHostException;
+import java.security.cert.CertificateException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
+import software.amazon.awssdk.awscore.exception.AwsServiceException;
+
+/**
+ * Translation of the SDK's exceptions into kinds and advice. The codes are those of the page "Error
+ * responses" in the API reference of S3. Thread-safe.
+ */
+final class S3Failures {
+    /** Request to a store, with the permission that it needs. */
+    enum Action {
+        PUT("write", "s3:PutObject"),
+        // Without the second one, S3 answers 403 for an object that does not exist.
+        GET("read", "s3:GetObject and s3:ListBucket"),
+        LIST("list", "s3:ListBucket"),
+        DELETE("delete", "s3:DeleteObject");
+
+        private final String verb;
+        private final String permission;
+
+        Action(String verb, String permission) {
+            this.verb = verb;
+            this.permission = permission;
+        }
+    }
+
+    private record Diagnosis(Kind kind, String advice) {}
+
+    private static final int MAX_QUOTED_CHARS = 300;
+
+    private final StoreSettings settings;
+
+    S3Failures(StoreSettings settings) {
+        this.settings = settings;
+    }
+
+    /** Returns the URL of an object or a folder. */
+    String url(String key) {
+        return "s3://" + settings.bucket() + "/" + settings.prefix() + key;
+    }
+
+    StoreException of(Kind kind, Action action, String key, String reason) {
+        return of(kind, action, key, reason, null);
+    }
+
+    private StoreException of(
+            Kind kind, Action action, String key, String reason, Throwable cause) {
+        String server = settings.endpoint().map(endpoint -> " at " + endpoint).orElse("");
+        return new StoreException(
+                kind, "cannot " + action.verb + " " + url(key) + server + ": " + reason, cause);
+    }
+
+    StoreException translate(Action action, String key, Exception failure) {
+        Optional<StoreException> known = find(failure, StoreException.class);
+        if (known.isPresent()) {
+            return known.get();
+        }
+        if (failure instanceof AwsServiceException answer) {
+            // The SDK's exception is not the cause, because it has the server's text in full.
+            Diagnosis diagnosis = diagnose(action, answer);
+            return of(diagnosis.kind, action, key, diagnosis.advice + " (" + quote(answer) + ")");
+        }
+        Diagnosis diagnosis = diagnoseTransfer(failure);
+        Throwable root = causes(failure).reduce((outer, inner) -> inner).orElseThrow();
+        String detail = root.getClass().getSimpleName() + ": " + plain(root.getMessage());
+        return of(diagnosis.kind, action, key, diagnosis.advice + " (" + detail + ")", failure);
+    }
+
+    /** Returns S3's name for an error, or an empty text if the answer has none. */
+    static String code(AwsServiceException answer) {
+        return details(answer).map(AwsErrorDetails::errorCode).orElse("");
+    }
+
+    private Diagnosis diagnose(Action action, AwsServiceException answer) {
+        return switch (code(answer)) {
+            case "NoSuchKey" ->
+                    answer.statusCode() == 404 && (action == Action.GET || action == Action.DELETE)
+                            ? new Diagnosis(Kind.MISSING, "the object does not exist")
+                            : diagnoseStatus(action, answer);
+            case "NoSuchBucket", "InvalidBucketName" ->
+                    refused(
+                            "the bucket "
+                                    + settings.bucket()
+                                    + " does not exist. Create it, or correct tier.store");
+            case "InvalidAccessKeyId" ->
+                    refused("the store does not know the key id. Correct AWS_ACCESS_KEY_ID");
+            case "SignatureDoesNotMatch" ->
+                    refused(
+                            "the secret key is wrong, or a proxy changes the requests. Correct AWS_SECRET_ACCESS_KEY");
+            case "ExpiredToken", "InvalidToken", "TokenRefreshRequired" ->
+                    refused("the session token is invalid or has expired. Renew the keys");
+            case "RequestTimeTooSkewed" ->
+                    refused(
+                            "the clocks of this machine and the store differ too much. Correct the wrong clock");
+            case "PermanentRedirect",
+                    "AuthorizationHeaderMalformed",
+                    "IllegalLocationConstraintException",
+                    "InvalidRegion" ->
+                    wrongRegion(answer);
+            case "InvalidObjectState" ->
+                    refused(
+                            "the object is archived. Restore it, and remove the lifecycle rule that archives objects");
+            case "InvalidRange" -> new Diagnosis(Kind.DAMAGED, "the object is too short");
+            case "BadDigest", "InvalidDigest" ->
+                    new Diagnosis(Kind.DAMAGED, "the bytes that arrived do not match their MD5");
+            case "SlowDown" ->
+                    unavailable("the store throttles requests. Raise its limits if this lasts");
+            case "RequestTimeout", "IncompleteBody", "OperationAborted" ->
+                    unavailable("the transfer broke. Check the network if this lasts");
+            default -> diagnoseStatus(action, answer);
+        };
+    }
+
+    private Diagnosis diagnoseStatus(Action action, AwsServiceException answer) {
+        int status = answer.statusCode();
+        if (status == 401 || status == 403) {
+            return refused(
+                    "access is denied. Allow "
+                            + action.permission
+                            + " on the bucket "
+                            + settings.bucket()
+                            + " for the keys in use");
+        }
+        if (status == 301) {
+            return wrongRegion(answer);
+        }
+        if (status >= 500 || status == 408 || status == 409 || status == 429 || status == 307) {
+            return unavailable("the store cannot serve requests now. Check it if this lasts");
+        }
+        // A proxy answers 404 while it has no route to the store.
+        return code(answer).isEmpty()
+                ? unavailable("the answer is not one of S3. Check tier.s3.endpoint and any proxy")
+                : refused("the store rejects the request. Check the settings of the bucket");
+    }
+
+    private static Diagnosis wrongRegion(AwsServiceException answer) {
+        return refused(
+                "the region is wrong. Set tier.s3.region to "
+                        + details(answer)
+                                .map(AwsErrorDetails::sdkHttpResponse)
+                                .flatMap(http -> http.firstMatchingHeader("x-amz-bucket-region"))
+                                .map(S3Failures::plain)
+                                .orElse("the region of the bucket"));
+    }
+
+    private static Diagnosis diagnoseTransfer(Exception failure) {
+        if (find(failure, CertificateException.class).isPresent()) {
+            return refused(
+                    "the store's certificate is not trusted. Set tier.s3.ca.file to its CA, and use a host name that the certificate has");
+        }
+        if (find(failure, UnknownHostException.class).isPresent()) {
+            return unavailable("the host name is unknown. Check tier.s3.endpoint and DNS");
+        }
+        if (find(failure, SSLException.class).isPresent()) {
+            return unavailable("TLS failed. Check the network, and that the endpoint offers TLS");
+        }
+        return unavailable("no complete answer arrived. Check the store and the network");
+    }
+
+    private static Diagnosis refused(String advice) {
+        return new Diagnosis(Kind.REFUSED, advice);
+    }
+
+    private static Diagnosis unavailable(String advice) {
+        return new Diagnosis(Kind.UNAVAILABLE, advice);
+    }
+
+    private static String quote(AwsServiceException answer) {
+        String message = details(answer).map(AwsErrorDetails::errorMessage).orElse("");
+        String text = code(answer).isEmpty() ? "" : " " + code(answer) + ": " + message;
+        return plain("HTTP " + answer.statusCode() + text);
+    }
+
+    private static Optional<AwsErrorDetails> details(AwsServiceException answer) {
+        return Optional.ofNullable(answer.awsErrorDetails());
+    }
+
+    /** Returns a foreign text as one short line. */
+    static String plain(String foreign) {
+        String text = String.valueOf(foreign);
+        return PlainText.line(
+                text.length() > MAX_QUOTED_CHARS
+                        ? text.substring(0, MAX_QUOTED_CHARS) + "..."
+                        : text);
+    }
+
+    private static <T> Optional<T> find(Throwable failure, Class<T> type) {
+        return causes(failure).filter(type::isInstance).map(type::cast).findFirst();
+    }
+
+    private static Stream<Throwable> causes(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(20);
+    }
+}

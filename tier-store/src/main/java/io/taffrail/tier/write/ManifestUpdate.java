@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.write;
+
+import static io.taffrail.model.Invariants.check;
+
+import io.taffrail.api.TierTranslator;
+import io.taffrail.api.internal.v1.TierEnd;
+import io.taffrail.api.internal.v1.TierEpoch;
+import io.taffrail.api.internal.v1.TierManifest;
+import io.taffrail.api.internal.v1.TierNode;
+import io.taffrail.api.internal.v1.TierPage;
+import io.taffrail.api.internal.v1.TierTopic;
+import io.taffrail.model.tier.ObjectName;
+import io.taffrail.model.tier.Uploaded;
+import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.format.Extents;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.StoreException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Step from one manifest to the next: drops what has expired, adds an object, and moves objects
+ * into and out of pages. For one thread. Blocks.
+ */
+public final class ManifestUpdate {
+    /**
+     * Number of objects in a page. Leaders keep their manifests in memory, and this size makes that
+     * of a year's history smallest.
+     */
+    static final int PAGE_OBJECTS = 128;
+
+    /**
+     * Manifest that is in the store, but not committed yet.
+     *
+     * @param obsolete objects that only the previous manifest needs, as far as they are known
+     * @param needsSweep whether there may be more of them
+     */
+    public record Written(
+            TierManifest manifest,
+            Uploaded pointer,
+            List<ObjectKey> obsolete,
+            boolean needsSweep) {}
+
+    private final PartitionObjects objects;
+    private final Supplier<ObjectName> names;
+    private final TierManifest previous;
+    private final TierManifest.Builder next;
+    private final List<TierNode> nodes;
+    private final List<ObjectKey> obsolete = new ArrayList<>();
+    private boolean needsSweep;
+
+    /**
+     * @param names returns a higher name at each call
+     */
+    public ManifestUpdate(
+            PartitionObjects objects, TierManifest previous, Supplier<ObjectName> names) {
+        this.objects = objects;
+        this.names = names;
+        this.previous = previous;
+        this.next = previous.toBuilder();
+        this.nodes = new ArrayList<>(previous.getNodesList());
+        if (previous.hasName()) {
+            obsolete.add(ObjectKey.of(previous));
+        }
+    }
+
+    /** Drops the objects below a log start that the controllers have committed (S5). */
+    public void startAt(long logStartOffset) throws StoreException {
+        long start = Math.max(logStartOffset, next.getLogStartOffset());
+        next.setLogStartOffset(start);
+        dropBelow(start);
+        if (!nodes.isEmpty() && nodes.get(0).getPage()) {
+            unpackFirst();
+            dropBelow(start);
+        }
+        if (start >= next.getEnd().getOffset()) {
+            next.clearEpochs().setEnd(TierEnd.newBuilder().setOffset(start).setLastEpoch(-1));
+        }
+        while (next.getEpochsCount() > 1 && next.getEpochs(1).getStartOffset() <= start) {
+            next.removeEpochs(0);
+        }
+    }
+
+    private void dropBelow(long offset) {
+        List<TierNode> expired =
+                nodes.subList(0, Extents.indexOf(nodes, TierNode::getExtent, offset));
+        for (TierNode node : expired) {
+            obsolete.add(objects.keyOf(node));
+            needsSweep |= node.getPage();
+        }
+        expired.clear();
+    }
+
+    /** Replaces the first page by its objects, so that retention needs no request to the store. */
+    private void unpackFirst() throws StoreException {
+        try {
+            List<TierNode> inside = objects.page(nodes.get(0));
+            obsolete.add(objects.keyOf(nodes.remove(0)));
+            nodes.addAll(0, inside);
+        } catch (StoreException e) {
+            if (!e.isOfObject()) { // a damaged page stays until it expires, and stops no upload
+                throw e;
+            }
+        }
+    }
+
+    /** Adds an object that begins at the manifest's end. */
+    public void add(ObjectUpload.Stored object) throws StoreException {
+        check(
+                object.node().getExtent().getFirstOffset() == next.getEnd().getOffset(),
+                "an object from offset %d does not continue the uploaded end %d",
+                object.node().getExtent().getFirstOffset(),
+                next.getEnd().getOffset());
+        nodes.add(object.node());
+        for (TierEpoch epoch : object.epochs()) {
+            if (epoch.getLeaderEpoch() > next.getEnd().getLastEpoch()) {
+                next.addEpochs(epoch);
+            }
+        }
+        next.setEnd(
+                object.end().toBuilder()
+                        .setLastEpoch(
+                                Math.max(
+                                        object.end().getLastEpoch(),
+                                        next.getEnd().getLastEpoch())));
+        if (hasPageToPack()) {
+            packLast();
+        }
+    }
+
+    /**
+     * Leaves a page's worth of objects before the first page, because it would be unpacked soon.
+     */
+    private boolean hasPageToPack() {
+        int first = nodes.size() - PAGE_OBJECTS;
+        return first > 0
+                && nodes.subList(first, nodes.size()).stream().noneMatch(TierNode::getPage)
+                && (first >= PAGE_OBJECTS || nodes.get(first - 1).getPage());
+    }
+
+    private void packLast() throws StoreException {
+        List<TierNode> last = nodes.subList(nodes.size() - PAGE_OBJECTS, nodes.size());
+        byte[] bytes = TierPage.newBuilder().addAllNodes(last).build().toByteArray();
+        TierNode page =
+                TierNode.newBuilder()
+                        .setPage(true)
+                        .setName(TierTranslator.toProto(names.get()))
+                        .setExtent(Extents.join(last.stream().map(TierNode::getExtent).toList()))
+                        .setIndex(Extents.sectionOf(0, ByteBuffer.wrap(bytes)))
+                        .build();
+        objects.store().put(objects.keyOf(page).toString(), Content.of(bytes));
+        var unused = objects.page(page);
+        last.clear();
+        nodes.add(page);
+    }
+
+    /** Stores the manifest, after all that it names (S2). */
+    public Written write(TierTopic topic, long metadataIndex, long timeMs) throws StoreException {
+        ObjectName name = names.get();
+        if (previous.hasName() && !ObjectKey.of(previous).name().tierId().equals(name.tierId())) {
+            next.setInheritedEndOffset(previous.getEnd().getOffset());
+        }
+        TierManifest manifest =
+                next.setName(TierTranslator.toProto(name))
+                        .setTopic(topic)
+                        .setMetadataIndex(metadataIndex)
+                        .setWriteTimeMs(timeMs)
+                        .clearNodes()
+                        .addAllNodes(nodes)
+                        .build();
+        return new Written(manifest, objects.put(manifest), List.copyOf(obsolete), needsSweep);
+    }
+}

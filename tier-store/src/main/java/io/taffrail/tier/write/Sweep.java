@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.write;
+
+import io.taffrail.api.internal.v1.TierManifest;
+import io.taffrail.api.internal.v1.TierNode;
+import io.taffrail.model.tier.ObjectName;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TopicTier;
+import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Deletion of objects that no manifest can need (S6, S7). It depends on no clock and no leadership.
+ * All methods block.
+ */
+public final class Sweep {
+    private Sweep() {}
+
+    /**
+     * Deletes the objects of a partition that were named before a committed manifest, or in a tier
+     * that it has taken over, and that it does not need.
+     *
+     * @return the objects that the manifest needs and that the store lacks, itself included
+     */
+    public static List<ObjectKey> partition(
+            PartitionObjects objects, TopicTier tier, TierManifest committed)
+            throws StoreException {
+        ObjectName limit = ObjectKey.of(committed).name();
+        Set<ObjectKey> unseen = needs(objects, committed);
+        Set<ObjectKey> needed = Set.copyOf(unseen);
+        // Manifests first, so that none is left without its objects.
+        for (ObjectKey.Kind kind : List.of(ObjectKey.Kind.MANIFEST, ObjectKey.Kind.DATA)) {
+            for (TierId tierId :
+                    kind == ObjectKey.Kind.DATA ? withNeeded(tier.owned(), needed) : tier.owned()) {
+                objects.forEachKey(
+                        kind.folderIn(tierId, objects.partition()),
+                        key -> {
+                            unseen.remove(key);
+                            if (!needed.contains(key)
+                                    && tier.owned().contains(tierId)
+                                    && (key.name().isBefore(limit)
+                                            || !tierId.equals(tier.tierId()))) {
+                                objects.store().delete(key.toString());
+                            }
+                        });
+            }
+        }
+        return List.copyOf(unseen);
+    }
+
+    /**
+     * Adds the tiers that are only read, because their own cluster may delete what is needed here.
+     */
+    private static List<TierId> withNeeded(List<TierId> owned, Set<ObjectKey> needed) {
+        return Stream.concat(
+                        owned.stream(), needed.stream().map(key -> key.name().tierId()).sorted())
+                .distinct()
+                .toList();
+    }
+
+    private static Set<ObjectKey> needs(PartitionObjects objects, TierManifest manifest)
+            throws StoreException {
+        Set<ObjectKey> keys = new LinkedHashSet<>(List.of(ObjectKey.of(manifest)));
+        for (TierNode node : manifest.getNodesList()) {
+            keys.add(objects.keyOf(node));
+            if (node.getPage()) {
+                objects.page(node).forEach(inside -> keys.add(objects.keyOf(inside)));
+            }
+        }
+        return keys;
+    }
+
+    /**
+     * Deletes some objects of a retired tier. Manifests go first, so that no restore finds a topic
+     * without its records.
+     *
+     * @return whether the tier was empty
+     */
+    public static boolean retired(ObjectStore store, TierId tierId) throws StoreException {
+        List<ObjectStore.Listed> found = store.list(ObjectKey.Kind.MANIFEST.folderIn(tierId), "");
+        if (found.isEmpty()) {
+            found = store.list(tierId + "/", "");
+        }
+        for (ObjectStore.Listed object : found) {
+            store.delete(object.key());
+        }
+        return found.isEmpty();
+    }
+}
