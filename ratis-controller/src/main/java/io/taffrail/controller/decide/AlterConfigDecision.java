@@ -42,6 +42,7 @@ final class AlterConfigDecision {
         if (!after.equals(before)) {
             TopicRules rulesBefore = draft.rules(before);
             draft.add(new MetadataChange.TopicChanged(after));
+            TierSwitch.follow(draft, after);
             apply(draft, after, rulesBefore);
         }
         return draft.accept(new Reply.Done());
@@ -96,6 +97,7 @@ final class AlterConfigDecision {
         }
         checkFixed(draft.ledger().defaults(), before.configs(), configs, problems);
         checkConfigs(draft, configs, before.replicationFactor(), problems);
+        TierSwitch.check(draft, before.topicId(), before.name(), configs, problems);
         return problems.refusal();
     }
 

@@ -93,25 +93,32 @@ final class Assignments {
     /** Adds partitions on the brokers with the least load. */
     void place(TopicEntry topic, int from, int to) {
         for (int partition = from; partition < to; partition++) {
-            add(topic, partition, placer.place(topic.replicationFactor()));
+            add(topic, partition, placer.place(topic.replicationFactor()), 0);
         }
     }
 
     /** Adds partitions on the given brokers. */
     void placeOn(TopicEntry topic, int from, List<List<Integer>> assignments) {
         for (int i = 0; i < assignments.size(); i++) {
-            add(topic, from + i, placer.placeOn(assignments.get(i)));
+            add(topic, from + i, placer.placeOn(assignments.get(i)), 0);
         }
     }
 
-    private void add(TopicEntry topic, int number, List<ReplicaPlace> places) {
+    /**
+     * Adds a partition that may lack committed records of the epochs before its first one (S14).
+     */
+    void placeRestored(TopicEntry topic, int partition, int firstEpoch) {
+        add(topic, partition, placer.place(topic.replicationFactor()), firstEpoch);
+    }
+
+    private void add(TopicEntry topic, int number, List<ReplicaPlace> places, int firstEpoch) {
         TopicRules rules = draft.rules(topic);
         Eligibility eligibility = new Eligibility(draft.image(), draft.ledger().slow());
         List<ReplicaEntry> replicas = places.stream().map(place -> created(place, rules)).toList();
         List<Integer> isr =
                 replicas.stream().filter(eligibility::serves).map(ReplicaEntry::brokerId).toList();
         PartitionEntry leaderless =
-                partition(topic, number, replicas, OptionalInt.empty(), isr, rules);
+                partition(topic, number, replicas, OptionalInt.empty(), firstEpoch, isr, rules);
         OptionalInt leader =
                 new LeaderElection(leaderless, rules, eligibility, draft.ledger())
                         .elect(List.of())
@@ -119,7 +126,7 @@ final class Assignments {
                         .orElse(OptionalInt.empty());
         draft.add(
                 new MetadataChange.PartitionChanged(
-                        partition(topic, number, replicas, leader, isr, rules)));
+                        partition(topic, number, replicas, leader, firstEpoch, isr, rules)));
     }
 
     /**
@@ -140,6 +147,7 @@ final class Assignments {
             int number,
             List<ReplicaEntry> replicas,
             OptionalInt leader,
+            int firstEpoch,
             List<Integer> isr,
             TopicRules rules) {
         return new PartitionEntry(
@@ -147,7 +155,7 @@ final class Assignments {
                 number,
                 replicas,
                 leader,
-                0,
+                firstEpoch,
                 0,
                 isr,
                 List.of(),
@@ -155,7 +163,10 @@ final class Assignments {
                 rules.effectiveMinIsr(replicas.size()),
                 false,
                 List.of(),
-                List.of());
+                List.of(),
+                firstEpoch,
+                Optional.empty(),
+                0);
     }
 
     /**

@@ -454,4 +454,12 @@ public sealed interface Command {
             return AccessDecision.decide(draft, change);
         }
     }
+
+    /** Change of the tiers. */
+    record ChangeTiers(TierRequest request) implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return TierDecision.decide(draft, request);
+        }
+    }
 }

@@ -46,6 +46,7 @@ final class CreateTopicDecision {
                         PartitionerType.MURMUR2,
                         replicationFactor(command));
         draft.add(new MetadataChange.TopicChanged(topic));
+        TierSwitch.follow(draft, topic);
         if (command.assignments().isEmpty()) {
             assignments.place(topic, 0, command.partitions());
         } else {
@@ -59,14 +60,14 @@ final class CreateTopicDecision {
         return assignments.isEmpty() ? command.replicationFactor() : assignments.get(0).size();
     }
 
-    private static Optional<LogFailure> refusal(
-            Draft draft, Assignments assignments, CreateTopic command) {
+    static Optional<LogFailure> refusal(Draft draft, Assignments assignments, CreateTopic command) {
         Problems problems = new Problems();
         checkName(draft, command.name(), problems);
         checkCounts(command, problems);
         assignments.check(command.assignments(), replicationFactor(command), problems);
         AlterConfigDecision.checkConfigs(
                 draft, command.configs(), replicationFactor(command), problems);
+        TierSwitch.check(draft, command.topicId(), command.name(), command.configs(), problems);
         return problems.refusal()
                 .or(
                         () ->

@@ -12,6 +12,7 @@ import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.tier.TierChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -79,6 +80,10 @@ final class Draft {
     void add(MetadataChange change) {
         image = image.apply(change);
         changes.add(change);
+    }
+
+    void add(TierChange change) {
+        add(new MetadataChange.TierChanged(change));
     }
 
     void put(BrokerEntry broker) {

@@ -20,6 +20,7 @@ import io.taffrail.model.recovery.RecoveryReview;
 import io.taffrail.model.recovery.RecoveryReview.Finding;
 import io.taffrail.model.recovery.RecoveryReview.Kind;
 import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.tier.TierChange;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -68,6 +69,7 @@ public final class RecoveryDecision {
     private final ControllerState old;
     private final RecoveryRequest request;
     private final GroupsTopic groups;
+    private final TierRecovery tiers;
     private final SortedMap<Integer, Survivor> brokers = new TreeMap<>();
     private final MetadataVersion version;
     private final List<Finding> findings = new ArrayList<>();
@@ -78,6 +80,7 @@ public final class RecoveryDecision {
         this.old = old;
         this.request = request;
         this.groups = groups;
+        this.tiers = new TierRecovery(old.image(), request);
         this.image = old.image();
         long term = image.version().term();
         long index = image.version().index();
@@ -117,6 +120,9 @@ public final class RecoveryDecision {
         brokers.values()
                 .forEach(each -> apply(new MetadataChange.BrokerChanged(registration(each))));
         for (TopicImage topic : Draft.topics(image)) {
+            apply(
+                    new MetadataChange.TierChanged(
+                            new TierChange.TopicRemoved(topic.topic().topicId())));
             apply(new MetadataChange.TopicDeleted(topic.topic().topicId()));
         }
         for (SurvivingTopic topic : SurvivingTopic.of(old.image(), List.copyOf(brokers.values()))) {
@@ -191,10 +197,13 @@ public final class RecoveryDecision {
 
     private void recover(SurvivingTopic topic) {
         TopicEntry entry =
-                topic.known()
-                        .map(known -> asRequested(known.topic()))
-                        .orElseGet(() -> adopt(topic));
+                tiers.withSetting(
+                        topic.known()
+                                .map(known -> asRequested(known.topic()))
+                                .orElseGet(() -> adopt(topic)),
+                        topic);
         apply(new MetadataChange.TopicChanged(entry));
+        tiers.changesFor(topic).forEach(change -> apply(new MetadataChange.TierChanged(change)));
         int count =
                 topic.name().equals(TopicEntry.GROUPS)
                         ? groups.partitions()

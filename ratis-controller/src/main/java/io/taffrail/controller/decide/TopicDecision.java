@@ -18,6 +18,7 @@ final class TopicDecision {
             return draft.refuse(unknown(command.name(), command.topicId()));
         }
         draft.ledger(draft.ledger().withoutSuspects(topic.get()));
+        TierSwitch.retire(draft, topic.get().topic().topicId());
         draft.add(new MetadataChange.TopicDeleted(topic.get().topic().topicId()));
         return draft.accept(new Reply.Done());
     }

@@ -52,6 +52,7 @@ record TopicRules(
         configs.forEach(
                 (name, value) ->
                         TopicSetting.named(name)
+                                .filter(TopicSetting::hasClusterDefault)
                                 .filter(setting -> setting.problemWith(value).isEmpty())
                                 .ifPresent(setting -> values.put(setting, value)));
         return new TopicDefaults(values);

@@ -169,6 +169,11 @@ final class CommandTable {
                 (entry, command) ->
                         entry.setAlterAccess(AccessTranslator.toProto(command.change())),
                 entry -> new Command.AlterAccess(AccessTranslator.toModel(entry.getAlterAccess())));
+        add(
+                Command.ChangeTiers.class,
+                CommandCase.TIER,
+                (entry, command) -> entry.setTier(TierCommands.toProto(command.request())),
+                entry -> TierCommands.toModel(entry.getTier()));
     }
 
     private CommandTable() {}

@@ -5,6 +5,7 @@ import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.TierRequest;
 import io.taffrail.controller.placement.ReplicaCensus;
 import io.taffrail.controller.quorum.Applied;
 import io.taffrail.model.LogError;
@@ -90,7 +91,9 @@ final class ReplicaAdmission {
                 || command instanceof Command.CreatePartitions
                 || command instanceof Command.ReassignPartitions
                 || command instanceof Command.DecommissionBroker
-                || command instanceof Command.DrainBroker;
+                || command instanceof Command.DrainBroker
+                || (command instanceof Command.ChangeTiers change
+                        && change.request() instanceof TierRequest.Restore);
     }
 
     /**

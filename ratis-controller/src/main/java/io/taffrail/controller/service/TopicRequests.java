@@ -4,12 +4,14 @@ package io.taffrail.controller.service;
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
+import io.taffrail.api.internal.v1.TierCommand;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.CreatePartitionsRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.ratis.TierCommands;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -61,6 +63,7 @@ final class TopicRequests {
             case REPLACE_DISK -> request.getReplaceDisk().getValidateOnly();
             case FINALIZE_FEATURE_LEVEL -> request.getFinalizeFeatureLevel().getValidateOnly();
             case ALTER_ACCESS -> request.getAlterAccess().getValidateOnly();
+            case TIER -> request.getTier().getValidateOnly();
             case CHANGE_NOT_SET -> true;
         };
     }
@@ -87,10 +90,16 @@ final class TopicRequests {
             case REPLACE_DISK -> new Command.ReplaceDisk(request.getReplaceDisk().getNodeId());
             case ALTER_ACCESS ->
                     new Command.AlterAccess(AccessTranslator.toModel(request.getAlterAccess()));
+            case TIER -> tiers(request.getTier().getCommand());
             case FINALIZE_FEATURE_LEVEL, CHANGE_NOT_SET ->
                     throw new IllegalArgumentException(
                             "the request contains no change that this version knows");
         };
+    }
+
+    private static Command tiers(TierCommand command) {
+        var unused = settings(command.getRestore().getConfigsMap());
+        return TierCommands.toModel(command);
     }
 
     private Command create(CreateTopicRequest request, MetadataImage image) {

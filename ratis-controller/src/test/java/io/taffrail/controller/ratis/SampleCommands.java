@@ -2,7 +2,9 @@
 package io.taffrail.controller.ratis;
 
 import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.TierRequest;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
@@ -13,6 +15,12 @@ import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.ReplicaFault;
+import io.taffrail.model.tier.ObjectName;
+import io.taffrail.model.tier.TierCommit;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TierState;
+import io.taffrail.model.tier.TopicTier;
+import io.taffrail.model.tier.Uploaded;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +47,9 @@ final class SampleCommands {
     private static final List<List<Integer>> ASSIGNMENTS = List.of(List.of(2, 1), List.of(1, 3));
     private static final Command.PartitionSelector BY_ID =
             new Command.PartitionSelector("orders", Optional.of(ID), 4);
+    private static final TierId TIER = new TierId(new UUID(5, 6));
+    private static final Uploaded UPLOADED =
+            new Uploaded(new ObjectName(TIER, 2, 6), -7, 9, 1, new OffsetAndEpoch(11, 2), 1_000);
     private static final Command.PartitionSelector BY_NAME =
             new Command.PartitionSelector("orders", Optional.empty(), 5);
 
@@ -103,6 +114,40 @@ final class SampleCommands {
                     new Command.ElectLeaders(true, List.of(BY_ID, BY_NAME), OptionalInt.of(0)),
                     new Command.ElectLeaders(false, List.of(), OptionalInt.empty()),
                     new Command.AcceptLoss(List.of(BY_NAME)),
+                    new Command.ChangeTiers(new TierRequest.AdoptStore(TIER.value())),
+                    new Command.ChangeTiers(new TierRequest.Forget(TIER)),
+                    new Command.ChangeTiers(new TierRequest.TakeOver(ID)),
+                    new Command.ChangeTiers(
+                            new TierRequest.Commit(
+                                    List.of(
+                                            new TierCommit(
+                                                    ID,
+                                                    1,
+                                                    TIER,
+                                                    2,
+                                                    3,
+                                                    4,
+                                                    Optional.of(new ObjectName(TIER, 1, 5)),
+                                                    Optional.of(UPLOADED)),
+                                            new TierCommit(
+                                                    ID,
+                                                    0,
+                                                    TIER,
+                                                    0,
+                                                    0,
+                                                    0,
+                                                    Optional.empty(),
+                                                    Optional.empty())))),
+                    new Command.ChangeTiers(
+                            new TierRequest.Restore(
+                                    "orders",
+                                    TopicTier.fresh(ID, new TierId(new UUID(7, 8)))
+                                            .succeededBy(TIER, 2, true, Optional.of(TIER)),
+                                    new TreeMap<>(Map.of("remote.storage.enable", "true")),
+                                    3,
+                                    List.of(
+                                            new TierState(3, 9, Optional.of(UPLOADED), false),
+                                            TierState.NONE))),
                     new Command.AlterPartition(
                             7,
                             8,

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.decide;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.MetadataChange;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.PartitionerType;
+import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.tier.ObjectName;
+import io.taffrail.model.tier.TierChange;
+import io.taffrail.model.tier.TierState;
+import io.taffrail.model.tier.TopicTier;
+import java.util.List;
+import java.util.Optional;
+
+/** Decisions on the restore of a topic from the object store (S14). */
+final class RestoreDecision {
+    private RestoreDecision() {}
+
+    static Decision decide(Draft draft, TierRequest.Restore request) {
+        Assignments assignments = new Assignments(draft);
+        Optional<LogFailure> refusal =
+                conflict(draft.image(), request).or(() -> mistake(draft, assignments, request));
+        if (refusal.isPresent()) {
+            return draft.refuse(refusal.get());
+        }
+        TopicEntry topic =
+                new TopicEntry(
+                        request.tier().topicId(),
+                        request.name(),
+                        request.configs(),
+                        PartitionerType.MURMUR2,
+                        request.replicationFactor());
+        draft.add(new MetadataChange.TopicChanged(topic));
+        draft.add(new TierChange.TopicPlaced(request.tier()));
+        for (int partition = 0; partition < request.partitions().size(); partition++) {
+            TierState state = request.partitions().get(partition);
+            assignments.placeRestored(
+                    topic, partition, state.manifest().map(ObjectName::leaderEpoch).orElse(0));
+            draft.add(new TierChange.StateChanged(topic.topicId(), partition, state));
+        }
+        return draft.accept(new Reply.Done());
+    }
+
+    private static Optional<LogFailure> conflict(MetadataImage image, TierRequest.Restore request) {
+        return image.topic(request.name())
+                .or(() -> image.topic(request.tier().topicId()))
+                .map(
+                        present ->
+                                LogFailure.of(
+                                                LogError.TOPIC_EXISTS,
+                                                "topic '%s' already exists, so it cannot be restored"
+                                                        .formatted(present.topic().name()))
+                                        .inField("topic"));
+    }
+
+    private static Optional<LogFailure> mistake(
+            Draft draft, Assignments assignments, TierRequest.Restore request) {
+        Problems problems = new Problems();
+        problems.addUnless(
+                request.tier().former().stream()
+                        .limit(1)
+                        .noneMatch(
+                                former ->
+                                        draft.image()
+                                                .tiers()
+                                                .retired()
+                                                .containsKey(former.tierId())),
+                "topic",
+                "topic '%s' was deleted, and so are its objects".formatted(request.name()));
+        problems.addUnless(
+                TopicDefaults.isTiered(request.configs()),
+                "configs",
+                "a restored topic must have remote.storage.enable=true");
+        Command.CreateTopic creation =
+                new Command.CreateTopic(
+                        request.tier().topicId(),
+                        request.name(),
+                        request.partitions().size(),
+                        request.replicationFactor(),
+                        request.configs(),
+                        List.of());
+        return problems.refusal()
+                .or(() -> CreateTopicDecision.refusal(draft, assignments, creation));
+    }
+
+    static Decision takeOver(Draft draft, TopicId topicId) {
+        Optional<TopicTier> tier =
+                draft.image().tiers().of(topicId).filter(found -> !found.former().isEmpty());
+        if (tier.isEmpty()) {
+            return draft.refuse(
+                    LogFailure.of(
+                            LogError.UNKNOWN_TOPIC,
+                            "there is no restored or recovered topic with the id " + topicId));
+        }
+        if (!tier.get().takingOver().equals(tier.get())) {
+            draft.add(new TierChange.TopicPlaced(tier.get().takingOver()));
+        }
+        return draft.accept(new Reply.Done());
+    }
+}

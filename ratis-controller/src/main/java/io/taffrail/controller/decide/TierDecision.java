@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.decide;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.tier.TierChange;
+import io.taffrail.model.tier.TierCommit;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TierState;
+import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TopicTier;
+import io.taffrail.model.tier.Uploaded;
+import java.util.Optional;
+import java.util.UUID;
+
+/** Decisions on the requests of brokers about tiers. */
+final class TierDecision {
+    private TierDecision() {}
+
+    static Decision decide(Draft draft, TierRequest request) {
+        if (!draft.supports(FeatureLevel.TIERS)) {
+            return draft.refuse(
+                    LogFailure.of(
+                                    LogError.FEATURE_LEVEL_TOO_LOW,
+                                    "tiered storage needs feature level %d: upgrade all nodes, then run 'taffrail cluster finalize'"
+                                            .formatted(FeatureLevel.TIERS))
+                            .with("required", FeatureLevel.TIERS));
+        }
+        if (request instanceof TierRequest.Restore restore) {
+            return RestoreDecision.decide(draft, restore);
+        }
+        if (request instanceof TierRequest.TakeOver takeOver) {
+            return RestoreDecision.takeOver(draft, takeOver.topicId());
+        }
+        if (request instanceof TierRequest.AdoptStore adoption) {
+            adopt(draft, adoption.storeId());
+        } else if (request instanceof TierRequest.Commit commits) {
+            commits.commits().forEach(commit -> commit(draft, commit));
+        } else {
+            forget(draft, ((TierRequest.Forget) request).tierId());
+        }
+        return draft.accept(new Reply.Done());
+    }
+
+    /**
+     * Takes a store, unless a topic uses the present one. That happens if two operators turn
+     * tiering on at once, and all brokers have then found both ids.
+     */
+    private static void adopt(Draft draft, UUID storeId) {
+        Tiers tiers = draft.image().tiers();
+        if (tiers.topics().isEmpty() && !tiers.storeId().equals(Optional.of(storeId))) {
+            // No broker reaches the former store, so none could ever empty these.
+            tiers.retired().keySet().forEach(id -> draft.add(new TierChange.Forgotten(id)));
+            draft.add(new TierChange.StoreAdopted(storeId));
+        }
+    }
+
+    private static void commit(Draft draft, TierCommit commit) {
+        TierState before = draft.image().tiers().stateOf(commit.topicId(), commit.partition());
+        TierState after = commit.applyTo(before);
+        if (isOfLeader(draft.image(), commit)
+                && continues(commit, before)
+                && after.localStartOffset() <= after.uploadedEndOffset() // S4
+                && !after.equals(before)) {
+            draft.add(new TierChange.StateChanged(commit.topicId(), commit.partition(), after));
+        }
+    }
+
+    private static boolean isOfLeader(MetadataImage image, TierCommit commit) {
+        return image.tiers()
+                        .of(commit.topicId())
+                        .map(TopicTier::tierId)
+                        .equals(Optional.of(commit.tierId()))
+                && image.partition(commit.topicId(), commit.partition())
+                        .filter(
+                                entry ->
+                                        entry.leader().isPresent()
+                                                && entry.leaderEpoch() == commit.leaderEpoch())
+                        .isPresent();
+    }
+
+    /** Returns whether a new manifest builds on the committed one, or is that one (S3). */
+    private static boolean continues(TierCommit commit, TierState state) {
+        if (commit.uploaded().isEmpty() || commit.uploaded().equals(state.uploaded())) {
+            return true;
+        }
+        return commit.previous().equals(state.manifest())
+                && commit.uploaded().get().endOffset()
+                        >= state.uploaded().map(Uploaded::endOffset).orElse(0L);
+    }
+
+    private static void forget(Draft draft, TierId tierId) {
+        Long retiredMs = draft.image().tiers().retired().get(tierId);
+        if (retiredMs != null && draft.timeMs() - retiredMs >= Tiers.RETIREMENT.toMillis()) {
+            draft.add(new TierChange.Forgotten(tierId));
+        }
+    }
+}

@@ -1,0 +1,385 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.decide;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.api.MetadataTranslator;
+import io.taffrail.model.OffsetAndEpoch;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataChange;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.MetadataVersion;
+import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.config.TopicSetting;
+import io.taffrail.model.recovery.RecoveryRequest;
+import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.tier.ObjectName;
+import io.taffrail.model.tier.TierChange;
+import io.taffrail.model.tier.TierCommit;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TierMark;
+import io.taffrail.model.tier.TierState;
+import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TopicTier;
+import io.taffrail.model.tier.Uploaded;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Tests the controllers' decisions on tiers (S3 to S5, S7, S13 to S16). */
+class TierDecisionsTest {
+    private static final String ENABLE = "remote.storage.enable";
+    private static final Map<String, String> TIERED = Map.of(ENABLE, "true");
+    private static final TierId RESTORED = TierId.derivedFrom("restored");
+
+    private final History history = new History().brokers(0, 1, 2).topic(TIERED, 0, 1, 2);
+    private final TopicId topicId = history.topicId();
+    private final TopicTier tier = tiers().of(topicId).orElseThrow();
+
+    private Tiers tiers() {
+        return history.state().image().tiers();
+    }
+
+    private TierState state() {
+        return tiers().stateOf(topicId, 0);
+    }
+
+    private Decision ask(TierRequest request) {
+        return history.apply(new Command.ChangeTiers(request));
+    }
+
+    private Uploaded manifest(TierId tierId, int epoch, long counter, long endOffset) {
+        return new Uploaded(
+                new ObjectName(tierId, epoch, counter),
+                7,
+                endOffset,
+                0,
+                new OffsetAndEpoch(endOffset, 0),
+                100);
+    }
+
+    private Uploaded manifest(long counter, long endOffset) {
+        return manifest(tier.tierId(), 0, counter, endOffset);
+    }
+
+    private void upload(int epoch, Optional<Uploaded> previous, Uploaded next) {
+        ask(
+                new TierRequest.Commit(
+                        List.of(
+                                new TierCommit(
+                                        topicId,
+                                        0,
+                                        next.manifest().tierId(),
+                                        epoch,
+                                        0,
+                                        0,
+                                        previous.map(Uploaded::manifest),
+                                        Optional.of(next)))));
+    }
+
+    private void starts(long logStart, long localStart) {
+        ask(
+                new TierRequest.Commit(
+                        List.of(
+                                new TierCommit(
+                                        topicId,
+                                        0,
+                                        tier.tierId(),
+                                        0,
+                                        logStart,
+                                        localStart,
+                                        Optional.empty(),
+                                        Optional.empty()))));
+    }
+
+    private static String refusal(Decision decision) {
+        return decision.refusal().orElseThrow().message();
+    }
+
+    @Test
+    void commitKeepsThePartitionEpoch() {
+        PartitionEntry before = history.partition();
+
+        upload(0, Optional.empty(), manifest(1, 10));
+
+        assertThat(state().uploaded()).contains(manifest(1, 10));
+        assertThat(history.partition()).isEqualTo(before);
+    }
+
+    @Test
+    void lateCommitDoesNotBringBackAnOldManifest() {
+        upload(0, Optional.empty(), manifest(1, 10));
+        upload(0, Optional.of(manifest(1, 10)), manifest(2, 10));
+
+        upload(0, Optional.empty(), manifest(1, 10));
+
+        assertThat(state().uploaded()).contains(manifest(2, 10));
+    }
+
+    @Test
+    void formerLeaderAndFormerTierCommitNothing() {
+        upload(0, Optional.empty(), manifest(RESTORED, 0, 1, 10));
+        history.fence(0);
+
+        upload(0, Optional.empty(), manifest(1, 10));
+        starts(5, 5);
+
+        assertThat(state()).isEqualTo(TierState.NONE);
+    }
+
+    @Test
+    void offsetsNeverFallAndTheLocalStartStaysBelowTheUploadedEnd() {
+        upload(0, Optional.empty(), manifest(1, 10));
+        starts(3, 8);
+
+        starts(1, 2);
+        starts(3, 11);
+        upload(0, Optional.of(manifest(1, 10)), manifest(2, 9));
+
+        assertThat(state()).isEqualTo(new TierState(3, 8, Optional.of(manifest(1, 10)), false));
+    }
+
+    @Test
+    void tieringEndsOnlyWhileTheBrokersHaveEveryRecord() {
+        upload(0, Optional.empty(), manifest(1, 10));
+        starts(0, 10);
+        assertThat(refusal(history.alter(Map.of(ENABLE, "false"))))
+                .contains("only the object store has the records of t-0 below offset 10");
+
+        starts(10, 10);
+
+        assertThat(history.alter(Map.of(ENABLE, "false")).refusal()).isEmpty();
+        assertThat(tiers().topics()).isEmpty();
+        assertThat(tiers().retired()).containsOnlyKeys(tier.tierId());
+        history.alter(TIERED);
+        assertThat(tiers().of(topicId).orElseThrow().tierId()).isNotEqualTo(tier.tierId());
+        assertThat(state()).isEqualTo(TierState.NONE);
+    }
+
+    @Test
+    void retiredTierIsRememberedForADay() {
+        history.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+        Command forget = new Command.ChangeTiers(new TierRequest.Forget(tier.tierId()));
+        long dueMs = tiers().retired().get(tier.tierId()) + Tiers.RETIREMENT.toMillis();
+
+        assertThat(history.state().decide(forget, History.at(99), dueMs - 1).changes()).isEmpty();
+        assertThat(history.state().decide(forget, History.at(99), dueMs).changes())
+                .containsExactly(
+                        new MetadataChange.TierChanged(new TierChange.Forgotten(tier.tierId())));
+    }
+
+    @Test
+    void storeChangesOnlyWhileNoTopicUsesIt() {
+        History empty = new History().brokers(0);
+        UUID first = new UUID(1, 1);
+        empty.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(first)));
+        empty.topic(TIERED, 0);
+
+        empty.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(new UUID(2, 2))));
+
+        assertThat(empty.state().image().tiers().storeId()).contains(first);
+    }
+
+    @Test
+    void compactionAndTieringExcludeEachOther() {
+        assertThat(refusal(history.alter(Map.of("cleanup.policy", "compact,delete"))))
+                .contains("a compacted topic cannot be tiered");
+
+        History other = new History().brokers(0).topic(Map.of(), 0);
+        other.apply(Command.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact")));
+        assertThat(refusal(other.alter(TIERED))).contains("a compacted topic cannot be tiered");
+    }
+
+    @Test
+    void tieredTopicDoesNotInheritCompactionOrLargeSegments() {
+        history.apply(
+                Command.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact", ENABLE, "true")));
+        TopicDefaults defaults = history.state().ledger().defaults();
+
+        assertThat(defaults.effective(TIERED, TopicSetting.CLEANUP_POLICY)).isEqualTo("delete");
+        assertThat(defaults.effective(TIERED, TopicSetting.SEGMENT_BYTES)).isEqualTo("134217728");
+        assertThat(defaults.effective(TIERED, TopicSetting.SEGMENT_MS)).isEqualTo("900000");
+        assertThat(defaults.effective(Map.of(), TopicSetting.REMOTE_STORAGE_ENABLE))
+                .isEqualTo("false");
+    }
+
+    @Test
+    void endOfTieringDoesNotBeginCompactionUnasked() {
+        history.apply(Command.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact")));
+
+        assertThat(refusal(history.alter(Map.of(ENABLE, "false"))))
+                .contains("would inherit compaction");
+        assertThat(history.alter(Map.of(ENABLE, "false", "cleanup.policy", "delete")).refusal())
+                .isEmpty();
+    }
+
+    @Test
+    void tiersNeedFeatureLevelFour() {
+        History old = new History(3).brokers(0).topic(Map.of(), 0);
+
+        assertThat(refusal(old.alter(TIERED))).contains("needs feature level 4");
+        assertThat(refusal(old.alter(Map.of("local.retention.ms", "1"))))
+                .contains("needs feature level 4");
+        assertThat(
+                        refusal(
+                                old.apply(
+                                        new Command.ChangeTiers(
+                                                new TierRequest.AdoptStore(new UUID(1, 1))))))
+                .contains("needs feature level 4");
+    }
+
+    @Test
+    void imageIsBuiltAgainFromItsChangesOnTheWire() {
+        upload(0, Optional.empty(), manifest(1, 10));
+        History other = restored(true);
+        other.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+
+        for (MetadataImage image :
+                List.of(
+                        history.state().image(),
+                        restored(false).state().image(),
+                        other.state().image())) {
+            List<MetadataChange> changes = new ArrayList<>();
+            image.forEachChange(changes::add);
+            MetadataImage copy = MetadataImage.EMPTY;
+            for (MetadataChange change :
+                    MetadataTranslator.toModels(MetadataTranslator.toProtos(changes))) {
+                copy = copy.apply(change);
+            }
+            assertThat(copy.at(image.version())).isEqualTo(image);
+        }
+    }
+
+    // Restores
+
+    private Command restore(String name, boolean takesOver) {
+        TierState state =
+                new TierState(2, 10, Optional.of(manifest(RESTORED, 1_000_004, 0, 10)), false);
+        return new Command.ChangeTiers(
+                new TierRequest.Restore(
+                        name,
+                        tier.succeededBy(RESTORED, 1, takesOver, Optional.of(RESTORED)),
+                        new TreeMap<>(TIERED),
+                        1,
+                        List.of(state)));
+    }
+
+    private History restored(boolean takesOver) {
+        History fresh = new History().brokers(0);
+        fresh.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(new UUID(1, 1))));
+        assertThat(fresh.apply(restore(History.TOPIC, takesOver)).refusal()).isEmpty();
+        return fresh;
+    }
+
+    @Test
+    void restoredTopicKeepsItsIdAndContinuesAboveTheManifestsEpochs() {
+        History fresh = restored(false);
+
+        assertThat(fresh.topicId()).isEqualTo(topicId);
+        assertThat(fresh.partition().leaderEpoch()).isEqualTo(1_000_004);
+        assertThat(fresh.state().image().tiers().stateOf(topicId, 0).uploadedEndOffset())
+                .isEqualTo(10);
+        assertThat(refusal(fresh.apply(restore("other", false))))
+                .contains("topic 't' already exists");
+    }
+
+    @Test
+    void deletionRetiresTheFormerTierOnlyAfterATakeOver() {
+        History rehearsal = restored(false);
+        History successor = restored(false);
+        successor.apply(new Command.ChangeTiers(new TierRequest.TakeOver(topicId)));
+
+        for (History each : List.of(rehearsal, successor)) {
+            each.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+        }
+
+        assertThat(rehearsal.state().image().tiers().retired()).containsOnlyKeys(RESTORED);
+        assertThat(successor.state().image().tiers().retired())
+                .containsOnlyKeys(RESTORED, tier.tierId());
+        assertThat(refusal(successor.apply(restore(History.TOPIC, false)))).contains("was deleted");
+    }
+
+    // Recoveries
+
+    private MetadataImage recover(History from, Optional<TierMark> mark) {
+        MetadataVersion version = from.state().image().version();
+        Survivor.Log log =
+                new Survivor.Log(
+                        new TopicPartition(History.TOPIC, topicId, 0), 10, 20, 0, false, mark);
+        Survivor node =
+                new Survivor(
+                        "c",
+                        0,
+                        History.directory(0),
+                        FeatureLevel.MAX,
+                        0,
+                        Optional.of(version),
+                        OptionalLong.of(1),
+                        version,
+                        List.of(log));
+        return RecoveryDecision.decide(
+                        from.state(),
+                        new RecoveryRequest(List.of(node), false),
+                        new RecoveryDecision.GroupsTopic(1, Map.of()))
+                .state()
+                .image();
+    }
+
+    @Test
+    void recoveryGivesANewTierThatOnlyReadsTheFormerOne() {
+        upload(0, Optional.empty(), manifest(1, 10));
+
+        Tiers recovered = recover(history, Optional.empty()).tiers();
+
+        TopicTier next = recovered.of(topicId).orElseThrow();
+        assertThat(next.owned()).hasSize(1).doesNotContain(tier.tierId());
+        assertThat(next.lineageOf(0)).endsWith(tier.tierId());
+        assertThat(recovered.stateOf(topicId, 0))
+                .isEqualTo(new TierState(0, 0, Optional.of(manifest(1, 10)), true));
+        assertThat(recovered.retired()).isEmpty();
+    }
+
+    @Test
+    void recoveryFindsATierThatOnlyTheLogsKnow() {
+        UUID storeId = new UUID(3, 3);
+        History behind = new History().brokers(0);
+
+        MetadataImage image =
+                recover(
+                        behind,
+                        Optional.of(new TierMark(storeId, tier.tierId(), Optional.empty(), 1_000)));
+
+        assertThat(image.topic(topicId).orElseThrow().topic().configs())
+                .containsAllEntriesOf(TIERED);
+        assertThat(image.tiers().storeId()).contains(storeId);
+        assertThat(image.tiers().of(topicId).orElseThrow().lineageOf(0)).endsWith(tier.tierId());
+        assertThat(image.tiers().stateOf(topicId, 0).outdated()).isTrue();
+    }
+
+    @Test
+    void recoveryIgnoresTheMarkOfATierThatHasEnded() {
+        long markedAt = history.state().image().version().index();
+        history.alter(Map.of(ENABLE, "false"));
+
+        assertThat(
+                        recover(
+                                        history,
+                                        Optional.of(
+                                                new TierMark(
+                                                        new UUID(3, 3),
+                                                        tier.tierId(),
+                                                        Optional.empty(),
+                                                        markedAt)))
+                                .tiers()
+                                .topics())
+                .isEmpty();
+    }
+}
