@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.task.StoredTask.State;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Decisions on which records are read, and which of them become tasks (Q1, Q8, Q12). */
+final class Feeding {
+    static final long PAUSE_MS = 250;
+
+    private final TaskTable table;
+    private final Workers workers;
+    private final QueueMemory.Account memory;
+
+    /** Supply of each lane, in the order of their turns. */
+    private final Map<PartitionId, Supply> supplies = new LinkedHashMap<>();
+
+    /** Supplies that have records, in the order of their turns. */
+    private final Set<Supply> stocked = new LinkedHashSet<>();
+
+    private long lastRead;
+
+    Feeding(TaskTable table, Workers workers, QueueMemory.Account memory) {
+        this.table = table;
+        this.workers = workers;
+        this.memory = memory;
+    }
+
+    /** Begins to read a lane from its cursor, and ignores the reads in progress. */
+    void begin(Lane lane) {
+        end(lane);
+        supplies.put(lane.partition, new Supply(lane, memory));
+    }
+
+    void end(Lane lane) {
+        Optional.ofNullable(supplies.remove(lane.partition)).ifPresent(this::restart);
+    }
+
+    private void restart(Supply supply) {
+        supply.restart();
+        stocked.remove(supply);
+    }
+
+    /** Drops all records, because no worker is left. */
+    void rest() {
+        List.copyOf(stocked).forEach(this::restart);
+        table.unloadAll();
+    }
+
+    Optional<LogFailure> failure() {
+        return supplies.values().stream().flatMap(supply -> supply.failure.stream()).findFirst();
+    }
+
+    // New tasks
+
+    /** Opens one task, in the next lane that has a record and a place for it. Returns if it did. */
+    boolean openNext() {
+        for (Supply supply : stocked) {
+            if (!isBlocked(supply, supply.first().appendTimeMs())) {
+                stocked.remove(supply);
+                table.open(supply.lane, supply.take());
+                afterChange(supply);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean isBlocked(Supply supply, long appendTimeMs) {
+        long delayMs = supply.lane.isOfDeadTopic() ? 0 : table.settings().delayMs();
+        return !table.hasPlace(supply.lane)
+                || (delayMs > 0 && table.wallMs() - appendTimeMs < delayMs);
+    }
+
+    /** Lets the cursor pass offsets without records, such as those of aborted transactions. */
+    private void afterChange(Supply supply) {
+        if (supply.first() != null) {
+            stocked.add(supply);
+        } else if (!supply.end().equals(supply.lane.cursor().position())) {
+            table.countCompacted(supply.lane, supply.end().offset());
+            supply.lane.advance(supply.end());
+            table.markChanged(supply.lane);
+        }
+    }
+
+    // Requests
+
+    /** Returns the reads that must begin now. */
+    List<Read> takeReads(long nowMs) {
+        boolean hasWorkers = !workers.all().isEmpty();
+        if (!memory.hasRoomFor(1)) {
+            dropBlocked();
+        }
+        List<Read> reads = new ArrayList<>();
+        for (Supply supply : supplies.values()) {
+            if (nowMs >= supply.pausedUntilMs) {
+                if (supply.readOfCursor.isEmpty()
+                        && (supply.doubt.isPresent() || (hasWorkers && readsOn(supply)))) {
+                    supply.readOfCursor =
+                            Optional.of(
+                                    new Read(
+                                            ++lastRead,
+                                            supply.lane.partition,
+                                            supply.end(),
+                                            true,
+                                            Read.MAX_RECORDS));
+                    reads.add(supply.readOfCursor.get());
+                }
+                if (supply.readOfTasks.isEmpty() && supply.doubt.isEmpty()) {
+                    supply.readOfTasks = firstWanted(supply.lane, hasWorkers).map(this::readFrom);
+                    supply.readOfTasks.ifPresent(reads::add);
+                }
+            }
+        }
+        return reads;
+    }
+
+    /**
+     * Returns the read of a task and of its neighbours that wait for their records, or will soon.
+     */
+    private Read readFrom(Task first) {
+        Lane lane = first.lane;
+        long end = first.offset + Read.MAX_RECORDS;
+        long last =
+                table.settings().ordered()
+                        ? lane.open.lowerKey(end)
+                        : Stream.of(lane.needed, lane.unloaded)
+                                .flatMap(
+                                        tasks ->
+                                                tasks.tailSet(first).stream()
+                                                        .takeWhile(task -> task.offset < end))
+                                .mapToLong(task -> task.offset)
+                                .reduce(first.offset, Math::max);
+        return new Read(
+                ++lastRead,
+                lane.partition,
+                new LogPosition(first.offset, OptionalInt.empty()),
+                false,
+                (int) (last - first.offset + 1));
+    }
+
+    /** Frees the memory of lanes that cannot go on, so that they starve no other. */
+    private void dropBlocked() {
+        for (Supply supply : List.copyOf(stocked)) {
+            long appendTimeMs = supply.first().appendTimeMs();
+            if (isBlocked(supply, appendTimeMs)) {
+                restart(supply);
+                supply.delayedAppendMs = OptionalLong.of(appendTimeMs);
+            }
+        }
+    }
+
+    private boolean readsOn(Supply supply) {
+        return supply.needsMore()
+                && !isBlocked(supply, supply.delayedAppendMs.orElse(0))
+                && (memory.hasRoomFor(1) || (stocked.isEmpty() && table.readyCount() == 0));
+    }
+
+    private Optional<Task> firstWanted(Lane lane, boolean hasWorkers) {
+        if (!lane.needed.isEmpty()) {
+            return Optional.of(lane.needed.first());
+        }
+        return hasWorkers
+                        && !lane.unloaded.isEmpty()
+                        && (memory.hasRoomFor(1) || table.readyCount() == 0)
+                ? Optional.of(lane.unloaded.first())
+                : Optional.empty();
+    }
+
+    // Answers
+
+    void onRead(Read read, Read.Result result, long nowMs) {
+        Supply supply = supplies.get(read.partition());
+        if (supply == null
+                || !Optional.of(read)
+                        .equals(read.ofCursor() ? supply.readOfCursor : supply.readOfTasks)) {
+            return; // the cursor was moved meanwhile
+        }
+        if (read.ofCursor()) {
+            supply.readOfCursor = Optional.empty();
+        } else {
+            supply.readOfTasks = Optional.empty();
+        }
+        supply.failure = Optional.empty();
+        if (result instanceof Read.Failed failed) {
+            supply.failure = Optional.of(failed.failure());
+            supply.pausedUntilMs = nowMs + PAUSE_MS;
+        } else if (result instanceof Read.Deleted deleted) {
+            onLogStart(supply.lane, deleted.logStartOffset());
+        } else if (!read.ofCursor()) {
+            onTasksRead(supply, read, result, nowMs);
+        } else if (result instanceof Read.Truncated truncated) {
+            truncate(supply, truncated.diverging());
+        } else if (supply.doubt.isPresent()) {
+            endDoubt(supply, supply.doubt.get());
+        } else if (!workers.all().isEmpty()) {
+            stock(supply, read.from(), (Read.Records) result, nowMs);
+        }
+    }
+
+    /** Keeps as many records as fit. A queue without any keeps one, so that it always goes on. */
+    private void stock(Supply supply, LogPosition from, Read.Records read, long nowMs) {
+        if (!read.records().isEmpty() && !memory.hasRoomFor(read.records().get(0).heapBytes())) {
+            dropBlocked();
+        }
+        if (!supply.end().equals(from)) {
+            return; // this lane is blocked too
+        }
+        int kept = 0;
+        for (TaskRecord record : read.records()) {
+            if (record.offset() >= supply.lane.limit()
+                    || !(memory.hasRoomFor(record.heapBytes()) || stocked.isEmpty())) {
+                break;
+            }
+            supply.add(record);
+            stocked.add(supply);
+            kept++;
+        }
+        long firstLeft =
+                kept < read.records().size()
+                        ? read.records().get(kept).offset()
+                        : read.next().offset();
+        if (kept == read.records().size() && firstLeft <= supply.lane.limit()) {
+            supply.skipTo(read.next());
+        } else if (firstLeft >= supply.lane.limit()
+                && supply.end().offset() < supply.lane.limit()) {
+            supply.skipTo(new LogPosition(supply.lane.limit(), OptionalInt.empty()));
+        } else if (kept == 0) {
+            supply.pausedUntilMs = nowMs + PAUSE_MS;
+        }
+        if (kept > 0) { // the other lanes read first
+            supplies.put(supply.lane.partition, supplies.remove(supply.lane.partition));
+        }
+        afterChange(supply);
+    }
+
+    private void onTasksRead(Supply supply, Read read, Read.Result result, long nowMs) {
+        if (!(result instanceof Read.Records found)) {
+            doubt(supply, read.from().offset(), true);
+            return;
+        }
+        long endOffset = Math.max(read.from().offset(), found.next().offset());
+
+        Map<Long, TaskRecord> records = new HashMap<>();
+        found.records().forEach(record -> records.put(record.offset(), record));
+        boolean isFirst = true;
+        for (Task task : supply.lane.open.subMap(read.from().offset(), endOffset).values()) {
+            TaskRecord record = records.get(task.offset);
+            boolean isNeeded = supply.lane.needed.contains(task);
+            if (!isNeeded && !supply.lane.unloaded.contains(task)) {
+                keepForLater(task, record);
+                continue;
+            }
+            if (record == null || record.leaderEpoch() != task.leaderEpoch) {
+                doubt(supply, task.offset, record != null);
+                return;
+            }
+            if (memory.hasRoomFor(record.heapBytes())
+                    || (isFirst && (isNeeded || table.readyCount() == 0))) {
+                table.load(task, record);
+            }
+            isFirst = false;
+        }
+        Task asked = supply.lane.open.get(read.from().offset());
+        if (asked != null
+                && (supply.lane.needed.contains(asked) || supply.lane.unloaded.contains(asked))) {
+            supply.pausedUntilMs = nowMs + PAUSE_MS; // the same read would follow at once
+        }
+    }
+
+    /** Saves a task behind its key another read. */
+    private void keepForLater(Task task, TaskRecord record) {
+        if (task.before != null
+                && task.state == State.WAITING
+                && task.dueMs == 0
+                && record != null
+                && record.leaderEpoch() == task.leaderEpoch
+                && table.hasSpareRoomFor(record)) {
+            table.load(task, record);
+        }
+    }
+
+    // Records that are gone (Q12)
+
+    /** Takes the log start that the partition's leader reports. A held task may still be done. */
+    void onLogStart(Lane lane, long offset) {
+        table.expire(
+                lane.open.headMap(offset).values().stream()
+                        .filter(task -> task.state == State.HELD ? task.inTransit : !task.inTransit)
+                        .toList());
+        if (offset > lane.offset()) {
+            table.countExpired(lane.unreadBelow(offset));
+            lane.advance(new LogPosition(offset, OptionalInt.empty()));
+            table.markChanged(lane);
+            restart(supplies.get(lane.partition));
+        }
+    }
+
+    /** Asks about the cursor first, because the log may diverge below the task. */
+    private void doubt(Supply supply, long offset, boolean isReplaced) {
+        supply.doubt = Optional.of(new Supply.Doubt(offset, isReplaced));
+        restart(supply);
+    }
+
+    /** Decides about a task although the cursor's position is in the log. */
+    private void endDoubt(Supply supply, Supply.Doubt doubt) {
+        if (doubt.isReplaced()) {
+            truncate(supply, new LogPosition(doubt.offset(), OptionalInt.empty()));
+        } else {
+            table.expire(supply.lane.open.subMap(doubt.offset(), doubt.offset() + 1).values());
+            supply.doubt = Optional.empty();
+        }
+    }
+
+    /**
+     * Begins again where the logs diverge. Tasks of an epoch that the log lacks show an earlier
+     * place.
+     */
+    private void truncate(Supply supply, LogPosition diverging) {
+        Lane lane = supply.lane;
+        long offset =
+                lane.open.values().stream()
+                        .filter(
+                                task ->
+                                        task.leaderEpoch
+                                                > diverging.leaderEpoch().orElse(Integer.MAX_VALUE))
+                        .mapToLong(task -> task.offset)
+                        .reduce(diverging.offset(), Math::min);
+        if (offset >= lane.offset()) { // only records that were read ahead may be gone
+            if (lane.cursor().position().isAfter(diverging)) {
+                lane.advance(
+                        new LogPosition(
+                                lane.offset(), OptionalInt.empty())); // the log lacks its epoch
+            }
+        } else {
+            table.expire(lane.open.tailMap(offset).values());
+            lane.rewind(
+                    lane.cursor().generation(),
+                    offset == diverging.offset()
+                            ? diverging
+                            : new LogPosition(offset, OptionalInt.empty()));
+        }
+        table.markChanged(lane);
+        begin(lane);
+    }
+}

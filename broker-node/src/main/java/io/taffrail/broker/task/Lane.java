@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.task.QueueRecord.Cursor;
+import io.taffrail.model.LogPosition;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** Partition of a queue's topic or of its dead topic: the cursor, and the open tasks below it. */
+final class Lane {
+    /** Estimate of its heap, with that of its first page, which is reserved (Q8). */
+    static final int BYTES = 1_024 + Pages.TASKS * Task.BYTES;
+
+    private static final Comparator<Task> BY_OFFSET = Comparator.comparingLong(task -> task.offset);
+
+    final PartitionId partition;
+    final NavigableMap<Long, Task> open = new TreeMap<>();
+    final Pages pages = new Pages();
+
+    /** Open task with the highest offset of each key (Q7). */
+    final Map<Long, Task> lastOfKey = new HashMap<>();
+
+    /** Tasks that a worker could get if their records were in memory. */
+    final NavigableSet<Task> unloaded = new TreeSet<>(BY_OFFSET);
+
+    /** Tasks whose records are needed for a dead letter, or to send them again. */
+    final NavigableSet<Task> needed = new TreeSet<>(BY_OFFSET);
+
+    /** End of the partition, as its leader last reported it to this coordinator. */
+    OptionalLong endOffset = OptionalLong.empty();
+
+    /** Offset below which compaction may have removed records. */
+    long compactedBelow;
+
+    private Cursor cursor;
+    private Optional<Cursor> stored;
+
+    /** Cursor after its last move back, which must reach the log before the pages do (Q13). */
+    private Optional<Cursor> rewound = Optional.empty();
+
+    /**
+     * @param isStored whether the log has this cursor
+     */
+    Lane(PartitionId partition, Cursor cursor, boolean isStored) {
+        this.partition = partition;
+        this.cursor = cursor;
+        this.stored = Optional.of(cursor).filter(any -> isStored);
+    }
+
+    Cursor cursor() {
+        return cursor;
+    }
+
+    long offset() {
+        return cursor.position().offset();
+    }
+
+    boolean isOfDeadTopic() {
+        return cursor.limit().isPresent();
+    }
+
+    /** Returns the offset from which no record becomes a task. */
+    long limit() {
+        return cursor.limit().orElse(Long.MAX_VALUE);
+    }
+
+    /** Returns the number of offsets from the cursor up to {@code end} that would become tasks. */
+    long unreadBelow(long end) {
+        return Math.max(0, Math.min(end, limit()) - offset());
+    }
+
+    void advance(LogPosition position) {
+        cursor = new Cursor(cursor.generation(), position, cursor.limit());
+    }
+
+    void raiseLimit(long offset) {
+        cursor =
+                new Cursor(
+                        cursor.generation(),
+                        cursor.position(),
+                        OptionalLong.of(Math.max(limit(), offset)));
+    }
+
+    /** Moves the cursor anywhere. No task may be open from there on. */
+    void rewind(Grant generation, LogPosition position) {
+        cursor =
+                new Cursor(
+                        generation,
+                        position,
+                        isOfDeadTopic()
+                                ? OptionalLong.of(Math.min(limit(), position.offset()))
+                                : cursor.limit());
+        if (rewound.filter(
+                        earlier ->
+                                earlier.generation().equals(generation)
+                                        && earlier.position().offset() <= position.offset())
+                .isEmpty()) {
+            rewound = Optional.of(cursor);
+        }
+    }
+
+    /** Adds the records of all changes, in an order of which every beginning is safe (Q1). */
+    void takeRecords(String queue, List<QueueRecord> records) {
+        rewound.ifPresent(first -> write(queue, first, records));
+        rewound = Optional.empty();
+        pages.takeChanged(
+                cursor.generation(),
+                (number, page) ->
+                        records.add(new QueueRecord.OfPage(queue, partition, number, page)));
+        write(queue, cursor, records);
+    }
+
+    private void write(String queue, Cursor value, List<QueueRecord> records) {
+        if (!stored.equals(Optional.of(value))) {
+            stored = Optional.of(value);
+            records.add(new QueueRecord.OfCursor(queue, partition, stored));
+        }
+    }
+
+    /** Adds the records that delete this lane. No task may be open. */
+    void takeDeletion(String queue, List<QueueRecord> records) {
+        records.add(new QueueRecord.OfCursor(queue, partition, Optional.empty()));
+        pages.takeChanged(
+                cursor.generation(),
+                (number, page) ->
+                        records.add(new QueueRecord.OfPage(queue, partition, number, page)));
+    }
+}

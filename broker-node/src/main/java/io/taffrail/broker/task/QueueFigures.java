@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.PartitionId;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * State of a queue, for operators.
+ *
+ * @param waiting open tasks that wait for a worker, or for their key
+ * @param delayed open tasks that wait for their time
+ * @param obstacle reason why records are not taken, or dead letters not stored
+ */
+public record QueueFigures(
+        QueueRecord.Entry entry,
+        List<Partition> partitions,
+        int workers,
+        int waiting,
+        int delayed,
+        int held,
+        int dying,
+        Optional<String> obstacle) {
+    /**
+     * Progress in one partition.
+     *
+     * @param unfinishedOffset offset below which all records are finished
+     */
+    public record Partition(
+            PartitionId id, QueueRecord.Cursor cursor, long unfinishedOffset, int open) {}
+}

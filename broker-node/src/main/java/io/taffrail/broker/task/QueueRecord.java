@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.model.LogPosition;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Record of a queue in the coordinator's log. An empty value deletes its key. */
+public sealed interface QueueRecord {
+    String queue();
+
+    record OfQueue(String queue, Optional<Entry> value) implements QueueRecord {}
+
+    record OfCursor(String queue, PartitionId partition, Optional<Cursor> value)
+            implements QueueRecord {}
+
+    record OfPage(String queue, PartitionId partition, int number, Optional<Page> value)
+            implements QueueRecord {}
+
+    /**
+     * Settings and totals of a queue.
+     *
+     * @param dead number of dead letters
+     * @param expired number of offsets that were deleted before they were finished (Q12)
+     */
+    record Entry(QueueSettings settings, long dead, long expired) {}
+
+    /**
+     * Progress in a partition. Each record below it is open or finished.
+     *
+     * @param generation grant of the last reset, or of the start (Q13)
+     * @param limit for the dead topic, the offset up to which it is read (Q11)
+     */
+    record Cursor(Grant generation, LogPosition position, OptionalLong limit) {}
+
+    /** Open tasks. They count only in the cursor's generation, and below its position. */
+    record Page(Grant generation, List<StoredTask> tasks) {}
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.Moment;
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Queues of one partition of the groups' topic, in one leader epoch. */
+public final class Queues {
+    private final Grants grants;
+    private final QueueMemory memory;
+    private final SortedMap<String, TaskQueue> queues = new TreeMap<>();
+
+    /** Records of creations and deletions, which come before those of all later changes. */
+    private final List<QueueRecord> pending = new ArrayList<>();
+
+    private Queues(Grant lastGrant, QueueMemory memory) {
+        this.grants = new Grants(lastGrant);
+        this.memory = memory;
+    }
+
+    /**
+     * Returns the state in which a new coordinator begins, also above the limits of memory.
+     *
+     * @param table content of the complete log
+     * @param lastGrant number 0 of the leader epoch, or the last grant of a coordinator that has
+     *     failed in this epoch
+     */
+    public static Queues begin(QueueTable table, Grant lastGrant, QueueMemory memory, Moment now) {
+        Queues begun = new Queues(lastGrant, memory);
+        table.queues().forEach((name, stored) -> begun.restore(name, stored, now));
+        return begun;
+    }
+
+    /** Takes a queue from the log, and deletes the cursors and pages that belong to none. */
+    private void restore(String name, QueueTable.Stored stored, Moment now) {
+        Optional<TaskQueue> queue =
+                stored.entry.map(entry -> new TaskQueue(name, entry, grants, memory.open(), now));
+        queue.ifPresent(found -> queues.put(name, found));
+        stored.cursors.forEach(
+                (partition, cursor) ->
+                        queue.ifPresentOrElse(
+                                found ->
+                                        found.restore(
+                                                partition,
+                                                cursor,
+                                                stored.pages.getOrDefault(
+                                                        partition, Collections.emptySortedMap()),
+                                                now),
+                                () ->
+                                        pending.add(
+                                                new QueueRecord.OfCursor(
+                                                        name, partition, Optional.empty()))));
+        stored.pages.forEach(
+                (partition, pages) -> {
+                    if (queue.isEmpty() || !stored.cursors.containsKey(partition)) {
+                        pages.keySet()
+                                .forEach(
+                                        number ->
+                                                pending.add(
+                                                        new QueueRecord.OfPage(
+                                                                name,
+                                                                partition,
+                                                                number,
+                                                                Optional.empty())));
+                    }
+                });
+    }
+
+    public Optional<TaskQueue> find(String name) {
+        return Optional.ofNullable(queues.get(name));
+    }
+
+    public SortedMap<String, TaskQueue> all() {
+        return Collections.unmodifiableSortedMap(queues);
+    }
+
+    /**
+     * Creates a queue, or alters it if it exists. Returns why it does neither.
+     *
+     * @param starts position in each partition of the topic, for a new queue
+     * @param deadEnds end of each partition of its dead topic
+     */
+    public Optional<LogFailure> put(
+            String name,
+            QueueSettings settings,
+            SortedMap<PartitionId, LogPosition> starts,
+            SortedMap<PartitionId, LogPosition> deadEnds,
+            Moment now) {
+        if (queues.containsKey(name)) {
+            return queues.get(name).alter(settings);
+        }
+        QueueMemory.Accounts accounts = memory.open();
+        if (!accounts.tasks()
+                .hasRoomFor((long) Math.max(1, starts.size() + deadEnds.size()) * Lane.BYTES)) {
+            return Optional.of(
+                    QueueMemory.exceeded(
+                            "a queue with %d partitions".formatted(starts.size()),
+                            "delete unused queues"));
+        }
+        QueueRecord.Entry entry = new QueueRecord.Entry(settings, 0, 0);
+        TaskQueue queue = new TaskQueue(name, entry, grants, accounts, now);
+        starts.forEach((partition, start) -> queue.start(partition, start, OptionalLong.empty()));
+        deadEnds.forEach(
+                (partition, end) -> queue.start(partition, end, OptionalLong.of(end.offset())));
+        queue.takeRecords(
+                pending); // first, because a partition without a cursor begins at offset 0
+        pending.add(new QueueRecord.OfQueue(name, Optional.of(entry)));
+        queues.put(name, queue);
+        return Optional.empty();
+    }
+
+    /** Deletes a queue without workers. Returns why not. */
+    public Optional<LogFailure> delete(String name, boolean validateOnly) {
+        if (!queues.containsKey(name)) {
+            return Optional.of(unknown(name));
+        }
+        if (queues.get(name).isInUse()) {
+            return Optional.of(
+                    LogFailure.of(
+                            LogError.GROUP_NOT_EMPTY,
+                            "queue " + name + " has workers: stop them first"));
+        }
+        if (!validateOnly) {
+            queues.remove(name).takeDeletion(pending);
+        }
+        return Optional.empty();
+    }
+
+    public static LogFailure unknown(String name) {
+        return LogFailure.of(
+                LogError.UNKNOWN_GROUP,
+                "queue %s does not exist: check its name, or create it with 'taffrail queue create'"
+                        .formatted(name));
+    }
+
+    /**
+     * Returns the records of all changes since the last call. They may be split into batches
+     * anywhere, because the log is valid after each of them.
+     */
+    public List<QueueRecord> takeRecords() {
+        List<QueueRecord> records = new ArrayList<>(pending);
+        pending.clear();
+        queues.values().forEach(queue -> queue.takeRecords(records));
+        return records;
+    }
+
+    public Grant lastGrant() {
+        return grants.last();
+    }
+
+    /** Frees the memory of all queues, because this coordinator has ended. */
+    public void close() {
+        queues.values().forEach(TaskQueue::close);
+        queues.clear();
+    }
+}

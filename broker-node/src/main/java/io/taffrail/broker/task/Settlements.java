@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.task.StoredTask.State;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import java.util.List;
+import java.util.Optional;
+
+/** Decisions about the ends of attempts: answers of workers, and their silence (Q3, Q5). */
+final class Settlements {
+    /** Length to which the text of an error is shortened. */
+    static final int MAX_ERROR_CHARS = 512;
+
+    private final TaskTable table;
+    private final Workers workers;
+    private final Grants grants;
+
+    Settlements(TaskTable table, Workers workers, Grants grants) {
+        this.table = table;
+        this.workers = workers;
+        this.grants = grants;
+    }
+
+    /** Returns why an outcome does not count, or empty if it does or has counted before. */
+    Optional<LogFailure> settle(TaskId id, Outcome outcome, Optional<String> principal) {
+        if (grants.refusalOf(id.grant()).isPresent()) {
+            return grants.refusalOf(id.grant());
+        }
+        boolean wasLost = workers.onAnswer(id, principal);
+        Lane lane = table.lanes().get(id.partition());
+        if (lane == null
+                || id.offset() >= lane.offset()
+                || !id.grant().isAfter(lane.cursor().generation())) {
+            return lost("the queue was reset, or the record is gone");
+        }
+        Task task = lane.open.get(id.offset());
+        if (task == null) {
+            return wasLost ? lost("the task has ended without this attempt") : Optional.empty();
+        }
+        if (!task.grant.equals(id.grant())
+                || task.holder.filter(holder -> !holder.isForeignTo(principal)).isEmpty()) {
+            return lost("the task has had another attempt since");
+        }
+        if (outcome instanceof Outcome.Done && task.state != State.DYING) {
+            table.finish(task);
+        } else if (task.state == State.HELD) {
+            giveBack(task, outcome);
+        } else if (wasLost || task.state == State.LAPSED || outcome instanceof Outcome.Done) {
+            return lost("the attempt had ended before this answer");
+        }
+        return Optional.empty();
+    }
+
+    private void giveBack(Task task, Outcome outcome) {
+        if (outcome instanceof Outcome.Retry retry) {
+            table.retry(task, shortened(retry.error()), retry.delayMs());
+        } else if (outcome instanceof Outcome.Postpone postpone) {
+            table.postpone(task, postpone.delayMs());
+        } else if (outcome instanceof Outcome.Reject reject) {
+            table.reject(task, shortened(reject.error()));
+        } else {
+            table.release(task);
+        }
+    }
+
+    private static String shortened(String error) {
+        if (error.length() <= MAX_ERROR_CHARS) {
+            return error;
+        }
+        return error.substring(
+                0,
+                MAX_ERROR_CHARS
+                        - (Character.isHighSurrogate(error.charAt(MAX_ERROR_CHARS - 1)) ? 1 : 0));
+    }
+
+    private static Optional<LogFailure> lost(String why) {
+        return Optional.of(LogFailure.of(LogError.GRANT_LOST, why));
+    }
+
+    /** Gives a worker no more tasks, and releases those after the last one that it will run. */
+    void stop(Holder holder, Grant received) {
+        workers.find(holder.workerId())
+                .filter(worker -> !worker.isForeignTo(holder.principal()))
+                .ifPresent(
+                        worker -> {
+                            worker.stopped = true;
+                            List.copyOf(worker.held.tailMap(received, false).values())
+                                    .forEach(table::release);
+                            workers.forgetLostAfter(worker, received);
+                        });
+    }
+
+    /** Ends the attempts whose workers are gone, or which have taken too long. */
+    void expire(long nowMs) {
+        workers.expire(nowMs, worker -> List.copyOf(worker.held.values()).forEach(table::orphan));
+        long timeoutMs = table.settings().timeoutMs().orElse(Long.MAX_VALUE);
+        for (Worker worker : workers.all()) {
+            worker.held.values().stream()
+                    .takeWhile(task -> nowMs - task.heldSinceMs >= timeoutMs)
+                    .toList()
+                    .forEach(table::timeOut);
+        }
+    }
+}

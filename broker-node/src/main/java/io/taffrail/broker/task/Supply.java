@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Reads of one lane, and the records that were read ahead of its cursor. */
+final class Supply {
+    /** Size of the records in memory from which the next read waits. */
+    private static final long AHEAD_BYTES = 1 << 20;
+
+    /**
+     * Open task whose record was not where it had been.
+     *
+     * @param isReplaced whether the offset has another record, or the log ends below it
+     */
+    record Doubt(long offset, boolean isReplaced) {}
+
+    final Lane lane;
+    private final QueueMemory.Account memory;
+    private final Deque<TaskRecord> ahead = new ArrayDeque<>();
+    private long aheadBytes;
+    private LogPosition end;
+
+    Optional<Read> readOfCursor = Optional.empty();
+    Optional<Read> readOfTasks = Optional.empty();
+    Optional<Doubt> doubt = Optional.empty();
+    Optional<LogFailure> failure = Optional.empty();
+
+    /** Time before which no read begins after a failure, by the coordinator's own clock. */
+    long pausedUntilMs = Long.MIN_VALUE;
+
+    /** Append time of the record at the cursor, if that was dropped while it was delayed. */
+    OptionalLong delayedAppendMs = OptionalLong.empty();
+
+    Supply(Lane lane, QueueMemory.Account memory) {
+        this.lane = lane;
+        this.memory = memory;
+        this.end = lane.cursor().position();
+    }
+
+    /** Returns the record at the cursor, or null if it is not in memory. */
+    TaskRecord first() {
+        return ahead.peekFirst();
+    }
+
+    /** Returns the position of the next read. */
+    LogPosition end() {
+        return end;
+    }
+
+    boolean needsMore() {
+        return aheadBytes < AHEAD_BYTES && end.offset() < lane.limit();
+    }
+
+    void add(TaskRecord record) {
+        ahead.add(record);
+        count(record.heapBytes());
+        end = record.next();
+        delayedAppendMs = OptionalLong.empty();
+    }
+
+    /** Notes that there is no further record below {@code position}. */
+    void skipTo(LogPosition position) {
+        end = position;
+    }
+
+    TaskRecord take() {
+        TaskRecord record = ahead.remove();
+        count(-record.heapBytes());
+        return record;
+    }
+
+    /** Drops the records and the read in progress, so that the next read begins at the cursor. */
+    void restart() {
+        ahead.clear();
+        count(-aheadBytes);
+        end = lane.cursor().position();
+        readOfCursor = Optional.empty();
+        delayedAppendMs = OptionalLong.empty();
+    }
+
+    private void count(long bytes) {
+        aheadBytes += bytes;
+        memory.add(bytes);
+    }
+}

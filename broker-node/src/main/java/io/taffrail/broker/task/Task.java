@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.task.StoredTask.State;
+import java.util.Optional;
+import java.util.Set;
+
+/** Open task. Only {@link TaskTable} changes it. */
+final class Task {
+    /**
+     * Estimate of its heap: 104 bytes, its grant, and entries in the indexes by offset, key and
+     * state.
+     */
+    static final int BYTES = 320;
+
+    private static final int LOSSES_OF_A_SUSPECT = 2;
+
+    final Lane lane;
+    final long offset;
+    final int leaderEpoch;
+    final long keyHash;
+
+    // Stored, as StoredTask describes
+    State state;
+    int attempts;
+    int losses;
+    long dueMs;
+    Optional<Holder> holder;
+    Grant grant;
+
+    int page;
+    TaskRecord record; // null unless it is in memory
+    Set<Task> list; // null unless it waits for a time, a read, a worker or a burial
+    Task before; // open task with the same key and the next lower offset, or null
+    Task after;
+
+    /** Start of its attempt, by the coordinator's own time. */
+    long heldSinceMs;
+
+    /** Reason for its dead letter. A new coordinator does not know it. */
+    String error = "";
+
+    /** True while a held task waits for its resend (Q4), or a dying task for its append (Q10). */
+    boolean inTransit;
+
+    Task(Lane lane, StoredTask stored) {
+        this.lane = lane;
+        this.offset = stored.offset();
+        this.leaderEpoch = stored.leaderEpoch();
+        this.keyHash = stored.keyHash();
+        this.state = stored.state();
+        this.attempts = stored.attempts();
+        this.losses = stored.losses();
+        this.dueMs = stored.dueMs();
+        this.holder = stored.holder();
+        this.grant = stored.grant();
+    }
+
+    StoredTask stored() {
+        return new StoredTask(
+                offset, leaderEpoch, keyHash, state, attempts, losses, dueMs, holder, grant);
+    }
+
+    TaskId id() {
+        return new TaskId(lane.partition, offset, grant);
+    }
+
+    boolean isSuspect() {
+        return losses >= LOSSES_OF_A_SUSPECT;
+    }
+}

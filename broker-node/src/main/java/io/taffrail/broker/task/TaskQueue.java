@@ -1,0 +1,415 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.Moment;
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.task.QueueRecord.Cursor;
+import io.taffrail.broker.task.StoredTask.State;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Work queue at its coordinator. After events, its owner calls {@link #deal}, {@link #takeReads}
+ * and {@link #takeDeadLetters}.
+ */
+public final class TaskQueue {
+    /** Size of the dead letters that are appended at a time. */
+    private static final long BURIED_BYTES = 1 << 20;
+
+    private static final long BURY_AGAIN_MS = 1_000;
+
+    private final String name;
+    private final Grants grants;
+    private final QueueMemory.Accounts memory;
+    private final Workers workers;
+    private final TaskTable table;
+    private final Feeding feeding;
+    private final Dealing dealing;
+    private final Settlements settlements;
+    private final List<Lane> removed = new ArrayList<>();
+    private QueueRecord.Entry stored;
+    private int burials; // in flight
+    private Optional<LogFailure> burialFailure = Optional.empty();
+    private boolean lacksLanes;
+
+    TaskQueue(
+            String name,
+            QueueRecord.Entry entry,
+            Grants grants,
+            QueueMemory.Accounts memory,
+            Moment now) {
+        this.name = name;
+        this.grants = grants;
+        this.memory = memory;
+        this.stored = entry;
+        this.workers = new Workers(memory);
+        this.table = new TaskTable(entry, memory, workers, now.wallMs());
+        this.feeding = new Feeding(table, workers, memory.records());
+        this.dealing = new Dealing(table, workers, feeding, grants, memory.records());
+        this.settlements = new Settlements(table, workers, grants);
+    }
+
+    /** Takes a partition from the log. Tasks that do not count there are deleted (Q1, Q13). */
+    void restore(
+            PartitionId partition,
+            Cursor cursor,
+            Map<Integer, QueueRecord.Page> pages,
+            Moment now) {
+        Lane lane = add(new Lane(partition, cursor, true));
+        SortedMap<Long, Runnable> steps = new TreeMap<>();
+        pages.forEach(
+                (number, page) -> {
+                    for (StoredTask task : page.tasks()) {
+                        if (!page.generation().equals(cursor.generation())
+                                || task.offset() >= lane.offset()
+                                || steps.putIfAbsent(
+                                                task.offset(),
+                                                () -> table.restore(lane, number, task, now.ms()))
+                                        != null) {
+                            lane.pages.markChanged(number);
+                        }
+                    }
+                });
+        steps.values().forEach(Runnable::run);
+    }
+
+    void start(PartitionId partition, LogPosition position, OptionalLong limit) {
+        add(new Lane(partition, new Cursor(grants.next(), position, limit), false));
+    }
+
+    private Lane add(Lane lane) {
+        table.add(lane);
+        feeding.begin(lane);
+        return lane;
+    }
+
+    // Workers
+
+    /** Lets a poll wait for {@link #deal}. Returns why it must not. */
+    public Optional<LogFailure> poll(Poll poll, Moment now) {
+        return grants.refusalOf(poll.received()).or(() -> workers.attend(poll, now.ms()));
+    }
+
+    /**
+     * Ends a worker's stream, whose poll gets no answer.
+     *
+     * @param mayRun false if the worker's connection was closed
+     */
+    public void leave(Holder holder, long stream, boolean mayRun, Moment now) {
+        workers.leave(holder, stream, mayRun, now.ms());
+    }
+
+    /** Returns why an outcome does not count, or empty if it does or has counted before (Q5). */
+    public Optional<LogFailure> settle(
+            TaskId id, Outcome outcome, Optional<String> principal, Moment now) {
+        table.at(now.wallMs());
+        return settlements.settle(id, outcome, principal);
+    }
+
+    /** Gives a worker no more tasks, and releases those after {@code received}. */
+    public void stop(Holder holder, Grant received) {
+        settlements.stop(holder, received);
+    }
+
+    /** Ends leases and attempts whose time is over. Must be called several times a second. */
+    public void tick(Moment now) {
+        table.at(now.wallMs());
+        boolean hadWorkers = hasWorkers();
+        settlements.expire(now.ms());
+        if (hadWorkers && !hasWorkers()) {
+            feeding.rest();
+        }
+    }
+
+    /** Returns the answers to polls. */
+    public List<Delivery> deal(Moment now) {
+        table.at(now.wallMs());
+        return dealing.deal(now.ms());
+    }
+
+    // Records
+
+    /** Returns the reads that must begin now. */
+    public List<Read> takeReads(Moment now) {
+        return feeding.takeReads(now.ms());
+    }
+
+    public void onRead(Read read, Read.Result result, Moment now) {
+        feeding.onRead(read, result, now.ms());
+    }
+
+    /** Takes a log start that the partition's leader reports, also while no worker runs (Q12). */
+    public void onLogStart(PartitionId partition, long offset) {
+        Optional.ofNullable(table.lanes().get(partition))
+                .ifPresent(lane -> feeding.onLogStart(lane, offset));
+    }
+
+    /**
+     * Takes an end that the partition's leader reports, so that a deletion can be counted (Q12).
+     */
+    public void onEnd(PartitionId partition, long offset) {
+        Optional.ofNullable(table.lanes().get(partition))
+                .ifPresent(lane -> lane.endOffset = OptionalLong.of(offset));
+    }
+
+    /**
+     * Takes the present policy of the queue's topic. Gaps that compaction may have left count as
+     * expired (Q12).
+     */
+    public void onPolicy(boolean isCompacted) {
+        for (Lane lane : table.lanes().values()) {
+            if (isCompacted && !lane.isOfDeadTopic()) {
+                lane.compactedBelow = Long.MAX_VALUE;
+            } else if (lane.compactedBelow == Long.MAX_VALUE) {
+                lane.compactedBelow = lane.endOffset.orElse(Long.MAX_VALUE);
+            }
+        }
+    }
+
+    /** Returns the next dead letters, once all earlier ones have had their {@link #onBurial}. */
+    public List<DeadLetter> takeDeadLetters() {
+        List<DeadLetter> letters = burials == 0 ? table.takeDeadLetters(BURIED_BYTES) : List.of();
+        burials += letters.size();
+        return letters;
+    }
+
+    /** Finishes a task whose dead letter is committed, or tries again after a failure (Q10). */
+    public void onBurial(TaskId id, Optional<LogFailure> failure) {
+        burials--;
+        burialFailure = failure;
+        Optional.ofNullable(table.lanes().get(id.partition()))
+                .map(lane -> lane.open.get(id.offset()))
+                .filter(task -> task.state == State.DYING && task.inTransit)
+                .ifPresent(
+                        task ->
+                                failure.ifPresentOrElse(
+                                        why -> table.buryAgain(task, BURY_AGAIN_MS),
+                                        () -> table.onBuried(task)));
+    }
+
+    // Operators and topics
+
+    public QueueSettings settings() {
+        return table.settings();
+    }
+
+    /** Changes the settings. Returns why not, if a fixed one differs. */
+    public Optional<LogFailure> alter(QueueSettings wanted) {
+        Optional<LogFailure> refusal = refusalOf(wanted);
+        if (refusal.isEmpty()) {
+            table.settings(wanted);
+        }
+        return refusal;
+    }
+
+    /** Returns why {@link #alter} would refuse. */
+    public Optional<LogFailure> refusalOf(QueueSettings wanted) {
+        QueueSettings present = settings();
+        if (!wanted.topic().equals(present.topic())
+                || !wanted.deadTopic().equals(present.deadTopic())
+                || wanted.ordered() != present.ordered()) {
+            return Optional.of(
+                    LogFailure.of(
+                            LogError.INVALID_CONFIG,
+                            "the topic, the dead topic and the order of queue %s cannot change: create another queue"
+                                    .formatted(name)));
+        }
+        return Optional.empty();
+    }
+
+    /** Lets a partition of the dead topic be read up to {@code endOffset} (Q11). */
+    public void redrive(PartitionId partition, long endOffset) {
+        Optional.ofNullable(table.lanes().get(partition))
+                .filter(Lane::isOfDeadTopic)
+                .ifPresent(
+                        lane -> {
+                            lane.raiseLimit(endOffset);
+                            table.markChanged(lane);
+                        });
+    }
+
+    /** Forgets the open tasks of a partition, and continues at {@code position} (Q13). */
+    public void reset(PartitionId partition, LogPosition position) {
+        Optional.ofNullable(table.lanes().get(partition))
+                .ifPresent(
+                        lane -> {
+                            table.drop(lane.open.values());
+                            lane.rewind(grants.next(), position);
+                            table.markChanged(lane);
+                            feeding.begin(lane);
+                        });
+    }
+
+    /** Lets the dead letters that a redrive has not finished wait for another one. */
+    public void endRedrive() {
+        for (QueueFigures.Partition each : partitions()) {
+            if (each.unfinishedOffset() < each.cursor().limit().orElse(0)) {
+                reset(each.id(), new LogPosition(each.unfinishedOffset(), OptionalInt.empty()));
+            }
+        }
+    }
+
+    /**
+     * Takes the present partitions of the two topics. New ones are read from their start, as soon
+     * as there is memory for them.
+     *
+     * @param isConfirmed whether all others are deleted, as the controllers have confirmed (G10)
+     */
+    public void follow(
+            List<PartitionId> ofTopic, List<PartitionId> ofDeadTopic, boolean isConfirmed) {
+        Set<PartitionId> present = new HashSet<>(ofTopic);
+        present.addAll(ofDeadTopic);
+        for (Lane lane : List.copyOf(table.lanes().values())) {
+            if (isConfirmed && !present.contains(lane.partition)) {
+                table.countExpired(lane.unreadBelow(lane.endOffset.orElse(0)));
+                table.expire(lane.open.values());
+                remove(lane);
+            }
+        }
+        lacksLanes = false;
+        ofTopic.forEach(partition -> startIfNew(partition, OptionalLong.empty()));
+        ofDeadTopic.forEach(partition -> startIfNew(partition, OptionalLong.of(0)));
+    }
+
+    private void startIfNew(PartitionId partition, OptionalLong limit) {
+        if (table.lanes().containsKey(partition)) {
+            return;
+        }
+        if (memory.tasks().hasRoomFor(Lane.BYTES)) {
+            start(partition, new LogPosition(0, OptionalInt.empty()), limit);
+        } else {
+            lacksLanes = true;
+        }
+    }
+
+    private void remove(Lane lane) {
+        feeding.end(lane);
+        table.remove(lane);
+        removed.add(lane);
+    }
+
+    public List<QueueFigures.Partition> partitions() {
+        return table.lanes().values().stream()
+                .map(
+                        lane ->
+                                new QueueFigures.Partition(
+                                        lane.partition,
+                                        lane.cursor(),
+                                        lane.open.isEmpty() ? lane.offset() : lane.open.firstKey(),
+                                        lane.open.size()))
+                .toList();
+    }
+
+    /** Returns the state. Takes time in proportion to the open tasks. */
+    public QueueFigures figures() {
+        Collection<Lane> lanes = table.lanes().values();
+        int open = 0;
+        int held = 0;
+        int dying = 0;
+        int delayed = 0;
+        for (Lane lane : lanes) {
+            open += lane.open.size();
+            for (Task task : lane.open.values()) {
+                if (task.state == State.HELD) {
+                    held++;
+                } else if (task.state == State.DYING) {
+                    dying++;
+                } else if (task.dueMs > table.wallMs()) {
+                    delayed++;
+                }
+            }
+        }
+        return new QueueFigures(
+                table.entry(),
+                partitions(),
+                workers.all().size(),
+                open - delayed - held - dying,
+                delayed,
+                held,
+                dying,
+                obstacle());
+    }
+
+    private Optional<String> obstacle() {
+        Optional<Lane> full =
+                table.lanes().values().stream()
+                        .filter(
+                                lane ->
+                                        !table.hasPlace(lane)
+                                                && lane.unreadBelow(
+                                                                lane.endOffset.orElse(
+                                                                        Long.MAX_VALUE))
+                                                        > 0)
+                        .findFirst();
+        if (full.filter(lane -> lane.open.size() >= settings().maxOpen()).isPresent()) {
+            return Optional.of(
+                    "partition %d has %d open tasks, so its later records wait: raise max_open"
+                            .formatted(full.get().partition.partition(), full.get().open.size()));
+        }
+        if (full.isPresent() || lacksLanes) {
+            return Optional.of(
+                    "its coordinator has no memory for more open tasks, so later records wait: raise "
+                            + QueueMemory.SETTING);
+        }
+        if (workers.allHang()) {
+            return Optional.of(
+                    "all workers are busy with tasks that they have lost, such as after the timeout: restart them");
+        }
+        if (hasWorkers() && table.readySuspectCount() > 1) {
+            return Optional.of(
+                    "%d tasks have each lost two workers, so a worker gets only one of them at a time: add workers, or wait"
+                            .formatted(table.readySuspectCount()));
+        }
+        return burialFailure
+                .map(why -> "dead letters cannot be stored: " + why.message())
+                .or(() -> feeding.failure().map(why -> "records cannot be read: " + why.message()));
+    }
+
+    // The log
+
+    /** Adds the records of all changes. The totals are first, so that no task ends uncounted. */
+    void takeRecords(List<QueueRecord> records) {
+        if (!table.entry().equals(stored)) {
+            stored = table.entry();
+            records.add(new QueueRecord.OfQueue(name, Optional.of(stored)));
+        }
+        removed.forEach(lane -> lane.takeDeletion(name, records));
+        removed.clear();
+        table.takeChanged().forEach(lane -> lane.takeRecords(name, records));
+    }
+
+    /** Adds the records that delete this queue, and frees its memory. */
+    void takeDeletion(List<QueueRecord> records) {
+        records.add(new QueueRecord.OfQueue(name, Optional.empty()));
+        for (Lane lane : List.copyOf(table.lanes().values())) {
+            table.drop(lane.open.values());
+            remove(lane);
+        }
+        removed.forEach(lane -> lane.takeDeletion(name, records));
+        close();
+    }
+
+    boolean isInUse() {
+        return !workers.haveFinished();
+    }
+
+    private boolean hasWorkers() {
+        return !workers.all().isEmpty();
+    }
+
+    void close() {
+        memory.close();
+    }
+}

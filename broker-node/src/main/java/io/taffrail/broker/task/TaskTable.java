@@ -1,0 +1,448 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.task.StoredTask.State;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Open tasks of a queue. Every change goes through this class, which keeps each task in the one
+ * list for the thing that it waits for.
+ */
+final class TaskTable {
+    /** Memory that the records of tasks behind their keys leave for all other records. */
+    private static final long SPARE_BYTES = 4 << 20;
+
+    private final QueueMemory.Accounts memory;
+    private final Workers workers;
+    private final SortedMap<PartitionId, Lane> lanes = new TreeMap<>();
+    private final NavigableSet<Task> sleeping =
+            new TreeSet<>(
+                    Comparator.<Task>comparingLong(task -> task.dueMs)
+                            .thenComparingLong(task -> task.offset)
+                            .thenComparing(task -> task.lane.partition));
+    private final Set<Task> ready = new LinkedHashSet<>();
+    private final Set<Task> readySuspects = new LinkedHashSet<>();
+    private final Set<Task> toBury = new LinkedHashSet<>();
+    private final Set<Lane> changed = new LinkedHashSet<>();
+    private QueueSettings settings;
+    private long dead;
+    private long expired;
+    private long wallMs;
+
+    TaskTable(QueueRecord.Entry entry, QueueMemory.Accounts memory, Workers workers, long wallMs) {
+        this.memory = memory;
+        this.workers = workers;
+        this.settings = entry.settings();
+        this.dead = entry.dead();
+        this.expired = entry.expired();
+        this.wallMs = wallMs;
+    }
+
+    QueueRecord.Entry entry() {
+        return new QueueRecord.Entry(settings, dead, expired);
+    }
+
+    QueueSettings settings() {
+        return settings;
+    }
+
+    void settings(QueueSettings altered) {
+        settings = altered;
+    }
+
+    /** Moves to a time of the wall clock, and wakes the tasks that are due then (Q9). */
+    void at(long nowWallMs) {
+        wallMs = nowWallMs;
+        while (!sleeping.isEmpty() && sleeping.first().dueMs <= wallMs) {
+            list(sleeping.first());
+        }
+    }
+
+    long wallMs() {
+        return wallMs;
+    }
+
+    // Lanes
+
+    SortedMap<PartitionId, Lane> lanes() {
+        return lanes;
+    }
+
+    void add(Lane lane) {
+        lanes.put(lane.partition, lane);
+        memory.tasks().add(Lane.BYTES);
+        markChanged(lane);
+    }
+
+    /** Removes a lane without open tasks. */
+    void remove(Lane lane) {
+        lanes.remove(lane.partition);
+        changed.remove(lane);
+        memory.tasks().add(-Lane.BYTES);
+    }
+
+    void markChanged(Lane lane) {
+        changed.add(lane);
+    }
+
+    List<Lane> takeChanged() {
+        List<Lane> taken = List.copyOf(changed);
+        changed.clear();
+        return taken;
+    }
+
+    /** Returns whether a lane may have one more open task (Q8). */
+    boolean hasPlace(Lane lane) {
+        return lane.open.size() < settings.maxOpen()
+                && (lane.open.size() < Pages.TASKS || memory.tasks().hasRoomFor(Task.BYTES));
+    }
+
+    // The beginning and the end of a task
+
+    /** Opens the task for the record at a lane's cursor, and moves the cursor past it (Q1). */
+    void open(Lane lane, TaskRecord record) {
+        long keyHash = settings.ordered() ? record.keyHash() : 0;
+        State state = record.defect().isPresent() ? State.DYING : State.WAITING;
+        long dueMs = state == State.WAITING && record.dueMs() > wallMs ? record.dueMs() : 0;
+        Task task =
+                new Task(
+                        lane,
+                        new StoredTask(
+                                record.offset(),
+                                record.leaderEpoch(),
+                                keyHash,
+                                state,
+                                0,
+                                0,
+                                dueMs,
+                                Optional.empty(),
+                                Grant.NONE));
+        record.defect().ifPresent(why -> explain(task, why));
+        lane.pages.add(task);
+        countCompacted(lane, record.offset());
+        lane.advance(record.next());
+        markChanged(lane);
+        link(task);
+        if (dueMs == 0 && (task.before == null || hasSpareRoomFor(record))) {
+            keep(task, record);
+        }
+        list(task);
+    }
+
+    /** Takes a task from the log. Those of a lane must come in the order of their offsets. */
+    void restore(Lane lane, int page, StoredTask stored, long nowMs) {
+        Task task = new Task(lane, stored);
+        lane.pages.addTo(page, task);
+        if (task.state == State.DYING) {
+            explain(task, "unknown, because the queue's coordinator has changed");
+        }
+        link(task);
+        if (task.state == State.HELD) {
+            attach(task, workers.missing(task.holder.orElseThrow(), nowMs), nowMs);
+        }
+        list(task);
+        if (task.state == State.HELD && task.before != null) {
+            release(task); // the log has only a part of the write, so the task was never sent (Q7)
+        }
+    }
+
+    private void link(Task task) {
+        Lane lane = task.lane;
+        memory.tasks().add(lane.open.size() < Pages.TASKS ? 0 : Task.BYTES);
+        lane.open.put(task.offset, task);
+        task.before = task.keyHash == 0 ? null : lane.lastOfKey.put(task.keyHash, task);
+        if (task.before != null) {
+            task.before.after = task;
+        }
+    }
+
+    /** Removes a task, and frees its key. */
+    void finish(Task task) {
+        Lane lane = task.lane;
+        detach(task);
+        explain(task, "");
+        lane.open.remove(task.offset);
+        lane.pages.remove(task);
+        markChanged(lane);
+        memory.tasks().add(lane.open.size() < Pages.TASKS ? 0 : -Task.BYTES);
+        if (task.before != null) {
+            task.before.after = task.after;
+        }
+        if (task.after != null) {
+            task.after.before = task.before;
+            list(task.after);
+        } else if (task.keyHash != 0) {
+            lane.lastOfKey.compute(task.keyHash, (key, last) -> task.before);
+        }
+    }
+
+    /** Removes tasks that are not done. Workers that hold one are notified. */
+    void drop(Collection<Task> tasks) {
+        for (Task task : List.copyOf(tasks)) {
+            if (task.state == State.HELD) {
+                workers.announceLoss(task);
+            }
+            finish(task);
+        }
+    }
+
+    /** Removes tasks whose records are gone, and counts them (Q12). */
+    void expire(Collection<Task> tasks) {
+        countExpired(tasks.size());
+        drop(tasks);
+    }
+
+    /**
+     * Counts the offsets without records that a cursor is about to pass, if jobs may have had them.
+     */
+    void countCompacted(Lane lane, long untilOffset) {
+        countExpired(lane.unreadBelow(Math.min(untilOffset, lane.compactedBelow)));
+    }
+
+    void countExpired(long offsets) {
+        expired += offsets;
+    }
+
+    // Attempts
+
+    /** Returns the next task whose record is in memory, or null. A worker gets one suspect (Q6). */
+    Task nextFor(Worker worker) {
+        Set<Task> from = worker.suspects == 0 && !readySuspects.isEmpty() ? readySuspects : ready;
+        return from.isEmpty() ? null : from.iterator().next();
+    }
+
+    /** Returns the number of tasks that any worker could get now. */
+    int readyCount() {
+        return ready.size();
+    }
+
+    int readySuspectCount() {
+        return readySuspects.size();
+    }
+
+    /** Begins an attempt (Q2). */
+    void hold(Task task, Worker worker, Grant grant, long nowMs) {
+        detach(task);
+        task.state = State.HELD;
+        task.attempts++;
+        task.dueMs = 0;
+        task.holder = worker.holder;
+        task.grant = grant;
+        attach(task, worker, nowMs);
+        store(task);
+    }
+
+    private void attach(Task task, Worker worker, long nowMs) {
+        task.holder = worker.holder;
+        task.heldSinceMs = nowMs;
+        worker.held.put(task.grant, task);
+        worker.suspects += task.isSuspect() ? 1 : 0;
+    }
+
+    /** Takes a task out of its list and from its worker, and drops its record. */
+    private void detach(Task task) {
+        unlist(task);
+        keep(task, null);
+        task.inTransit = false;
+        if (task.state == State.HELD) {
+            Worker worker = workers.holderOf(task);
+            worker.held.remove(task.grant);
+            worker.suspects -= task.isSuspect() ? 1 : 0;
+        }
+    }
+
+    /** Ends an attempt that has failed. The next one waits for {@code delayMs}, or the back-off. */
+    void retry(Task task, String error, OptionalLong delayMs) {
+        detach(task);
+        afterFailure(task, State.WAITING, error, delayMs);
+    }
+
+    /** Ends an attempt that has taken too long (Q3). */
+    void timeOut(Task task) {
+        workers.announceLoss(task);
+        detach(task);
+        afterFailure(
+                task,
+                State.LAPSED,
+                "the worker did not answer within the queue's timeout",
+                OptionalLong.empty());
+    }
+
+    /** Ends an attempt whose worker has disappeared. The next one begins at once. */
+    void orphan(Task task) {
+        detach(task);
+        task.losses++;
+        afterFailure(task, State.LAPSED, "the worker disappeared", OptionalLong.of(0));
+    }
+
+    /** Counts an attempt that cannot be delivered. An earlier grant no longer settles the task. */
+    void refuse(Task task, Grant grant, String error) {
+        detach(task);
+        task.attempts++;
+        task.grant = grant;
+        afterFailure(task, State.LAPSED, error, OptionalLong.empty());
+    }
+
+    private void afterFailure(Task task, State state, String error, OptionalLong delayMs) {
+        if (settings.allowsMoreThan(task.attempts)) {
+            task.state = state;
+            task.dueMs = dueMs(task, delayMs);
+            store(task);
+        } else {
+            die(task, error);
+        }
+    }
+
+    private long dueMs(Task task, OptionalLong delayMs) {
+        long pauseMs = delayMs.orElseGet(() -> settings.backoffMs(task.attempts, task.offset));
+        return pauseMs == 0 ? 0 : wallMs + pauseMs;
+    }
+
+    /** Ends an attempt that does not count. */
+    void release(Task task) {
+        postpone(task, OptionalLong.of(0));
+    }
+
+    /** Does the same, and lets the next attempt wait for {@code delayMs}, or the back-off. */
+    void postpone(Task task, OptionalLong delayMs) {
+        detach(task);
+        task.state = State.WAITING;
+        task.dueMs = dueMs(task, delayMs);
+        task.attempts--;
+        store(task);
+    }
+
+    private void store(Task task) {
+        task.lane.pages.markChanged(task.page);
+        markChanged(task.lane);
+        list(task);
+    }
+
+    // Dead letters (Q10)
+
+    void reject(Task task, String error) {
+        detach(task);
+        die(task, error);
+    }
+
+    private void die(Task task, String error) {
+        task.state = State.DYING;
+        task.dueMs = 0;
+        explain(task, error);
+        store(task);
+    }
+
+    private void explain(Task task, String error) {
+        memory.tasks().add(2L * (error.length() - task.error.length()));
+        task.error = error;
+    }
+
+    /**
+     * Returns dead letters whose records are in memory, up to {@code maxBytes} but at least one.
+     */
+    List<DeadLetter> takeDeadLetters(long maxBytes) {
+        List<DeadLetter> letters = new ArrayList<>();
+        for (long bytes = 0; bytes < maxBytes && !toBury.isEmpty(); ) {
+            Task task = toBury.iterator().next();
+            letters.add(new DeadLetter(task.id(), task.record, task.attempts, task.error));
+            bytes += task.record.heapBytes();
+            detach(task);
+            task.inTransit = true;
+        }
+        return letters;
+    }
+
+    void onBuried(Task task) {
+        dead++;
+        finish(task);
+    }
+
+    void buryAgain(Task task, long pauseMs) {
+        detach(task);
+        task.dueMs = wallMs + pauseMs;
+        list(task);
+    }
+
+    // Records
+
+    /** Sets whether the record of a held task must be read, to send it again (Q4). */
+    void resend(Task task, boolean wanted) {
+        task.inTransit = wanted;
+        if (!wanted) {
+            keep(task, null);
+        }
+        list(task);
+    }
+
+    /** Gives a task its record, or with null takes it away. */
+    void load(Task task, TaskRecord record) {
+        keep(task, record);
+        list(task);
+    }
+
+    /** Returns whether a record may stay in memory although its task waits for its key. */
+    boolean hasSpareRoomFor(TaskRecord record) {
+        return memory.records().hasRoomFor(record.heapBytes() + SPARE_BYTES);
+    }
+
+    /** Drops the records of all tasks. */
+    void unloadAll() {
+        lanes.values().forEach(lane -> lane.open.values().forEach(task -> load(task, null)));
+    }
+
+    private void keep(Task task, TaskRecord record) {
+        memory.records()
+                .add(
+                        (record == null ? 0 : record.heapBytes())
+                                - (task.record == null ? 0 : task.record.heapBytes()));
+        task.record = record;
+    }
+
+    // Lists
+
+    private void list(Task task) {
+        unlist(task);
+        task.list = listOf(task);
+        if (task.list != null) {
+            task.list.add(task);
+        }
+    }
+
+    private static void unlist(Task task) {
+        if (task.list != null) {
+            task.list.remove(task);
+            task.list = null;
+        }
+    }
+
+    private Set<Task> listOf(Task task) {
+        if (task.state == State.HELD) {
+            return task.inTransit && task.record == null ? task.lane.needed : null;
+        }
+        if (task.state == State.DYING ? task.inTransit : task.before != null) {
+            return null;
+        }
+        if (task.dueMs > wallMs) {
+            return sleeping;
+        }
+        if (task.state == State.DYING) {
+            return task.record == null ? task.lane.needed : toBury;
+        }
+        if (task.record == null) {
+            return task.lane.unloaded;
+        }
+        return task.isSuspect() ? readySuspects : ready;
+    }
+}

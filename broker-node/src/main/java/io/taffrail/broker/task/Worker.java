@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Worker of a queue. It lives as long as one of its streams has a lease (Q3). */
+final class Worker {
+    /**
+     * Stream of a worker. There are several while a broker has not noticed the end of an old one.
+     */
+    static final class Seat {
+        /** Estimate of its heap, with that of its worker. */
+        static final int BYTES = 1_024;
+
+        final Worker worker;
+        final List<TaskId> unannounced = new ArrayList<>();
+        Poll poll; // null unless one waits
+        long answerMs;
+        long leaseMs;
+        boolean hasLeft;
+
+        Seat(Worker worker) {
+            this.worker = worker;
+        }
+    }
+
+    final Optional<Holder> holder; // one object for all its tasks
+    final Map<Long, Seat> seats = new LinkedHashMap<>();
+    final NavigableMap<Grant, Task> held = new TreeMap<>();
+
+    /** Tasks that were taken from it, and that it may still work on. */
+    final NavigableMap<Grant, TaskId> lost = new TreeMap<>();
+
+    int suspects;
+    boolean stopped;
+
+    Worker(Holder holder) {
+        this.holder = Optional.of(holder);
+    }
+
+    /** Returns the number of tasks that take its room. */
+    int load() {
+        return held.size() + lost.size();
+    }
+
+    boolean isForeignTo(Optional<String> principal) {
+        return holder.orElseThrow().isForeignTo(principal);
+    }
+}

@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.task.Worker.Seat;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** Workers of a queue, and their leases (Q3). They exist only in memory. */
+final class Workers {
+    /** Lease after a poll, after a failover, and after the end of a stream whose worker may run. */
+    static final long SESSION_MS = 10_000;
+
+    /** Lease after the worker's connection has closed. */
+    static final long REJOIN_MS = 500;
+
+    /** Longest wait of a poll, so that a stream renews its lease four times within its length. */
+    static final long POLL_MS = SESSION_MS / 4;
+
+    private static final long NO_STREAM = 0;
+
+    private final QueueMemory.Accounts memory;
+    private final Map<Long, Worker> workers = new LinkedHashMap<>();
+    private final Set<Seat> polling = new LinkedHashSet<>();
+    private final Map<Grant, Worker> losers = new HashMap<>();
+
+    Workers(QueueMemory.Accounts memory) {
+        this.memory = memory;
+    }
+
+    Collection<Worker> all() {
+        return workers.values();
+    }
+
+    /** Returns the streams with a poll, the longest waiting first. */
+    Set<Seat> polling() {
+        return polling;
+    }
+
+    /** Returns whether workers ask for tasks, but all have their room taken by lost ones (Q3). */
+    boolean allHang() {
+        return !polling.isEmpty()
+                && polling.stream()
+                        .allMatch(
+                                seat ->
+                                        seat.worker.lost.size()
+                                                >= Math.max(1, seat.poll.maxTasks()));
+    }
+
+    /** Returns whether each worker has stopped and holds nothing, although its lease may last. */
+    boolean haveFinished() {
+        return polling.isEmpty()
+                && workers.values().stream()
+                        .allMatch(worker -> worker.stopped && worker.load() == 0);
+    }
+
+    Optional<Worker> find(long workerId) {
+        return Optional.ofNullable(workers.get(workerId));
+    }
+
+    Worker holderOf(Task task) {
+        return workers.get(task.holder.orElseThrow().workerId());
+    }
+
+    /** Returns the worker of a stored task. It may still run, so it gets a full lease. */
+    Worker missing(Holder holder, long nowMs) {
+        Worker worker = workers.computeIfAbsent(holder.workerId(), any -> new Worker(holder));
+        Seat seat = seat(worker, NO_STREAM);
+        seat.hasLeft = true;
+        seat.leaseMs = nowMs + SESSION_MS;
+        return worker;
+    }
+
+    /** Lets a poll wait, in the place of its stream's last one. Returns why it must not. */
+    Optional<LogFailure> attend(Poll poll, long nowMs) {
+        Optional<Worker> known = find(poll.holder().workerId());
+        Optional<Seat> present = known.map(worker -> worker.seats.get(poll.stream()));
+        if (known.filter(worker -> worker.isForeignTo(poll.holder().principal())).isPresent()) {
+            return Optional.of(
+                    LogFailure.of(
+                            LogError.MEMBER_EXISTS, "the worker belongs to another principal"));
+        }
+        if (present.filter(seat -> seat.hasLeft).isPresent()) {
+            return Optional.of(LogFailure.of(LogError.RECONNECT, "the worker's stream has ended"));
+        }
+        boolean replacesOne =
+                known.stream()
+                        .flatMap(worker -> worker.seats.values().stream())
+                        .anyMatch(seat -> seat.hasLeft);
+        if (present.isEmpty() && !replacesOne && !memory.workers().hasRoomFor(Seat.BYTES)) {
+            return Optional.of(
+                    QueueMemory.exceeded("more workers", "use fewer workers with more tasks each"));
+        }
+        Worker worker =
+                workers.computeIfAbsent(poll.holder().workerId(), any -> new Worker(poll.holder()));
+        Seat seat = seat(worker, poll.stream());
+        seat.poll = poll;
+        seat.answerMs = nowMs + POLL_MS;
+        seat.leaseMs = nowMs + SESSION_MS;
+        polling.add(seat);
+        return Optional.empty();
+    }
+
+    /** Returns the seat of a stream. A new one takes the place of those that have left. */
+    private Seat seat(Worker worker, long stream) {
+        if (!worker.seats.containsKey(stream)) {
+            removeSeats(worker, other -> other.hasLeft);
+            Seat seat = new Seat(worker);
+            seat.unannounced.addAll(worker.lost.values());
+            worker.seats.put(stream, seat);
+            memory.workers().add(Seat.BYTES);
+        }
+        return worker.seats.get(stream);
+    }
+
+    /**
+     * Ends a stream. Its poll gets no answer.
+     *
+     * @param mayRun whether the worker's process may not have noticed it
+     */
+    void leave(Holder holder, long stream, boolean mayRun, long nowMs) {
+        Worker worker = workers.get(holder.workerId());
+        if (worker == null || worker.isForeignTo(holder.principal())) {
+            return;
+        }
+        Seat seat = seat(worker, stream);
+        seat.hasLeft = true;
+        seat.leaseMs = nowMs + (mayRun ? SESSION_MS : REJOIN_MS);
+        endPoll(seat);
+    }
+
+    void endPoll(Seat seat) {
+        seat.poll = null;
+        polling.remove(seat);
+    }
+
+    /**
+     * Removes the workers whose leases have ended.
+     *
+     * @param onGone called for each, while it is still known
+     */
+    void expire(long nowMs, Consumer<Worker> onGone) {
+        for (Iterator<Worker> each = workers.values().iterator(); each.hasNext(); ) {
+            Worker worker = each.next();
+            removeSeats(worker, seat -> nowMs >= seat.leaseMs);
+            if (worker.seats.isEmpty()) {
+                onGone.accept(worker);
+                forgetLostAfter(worker, Grant.NONE);
+                each.remove();
+            }
+        }
+    }
+
+    private void removeSeats(Worker worker, Predicate<Seat> which) {
+        for (Iterator<Seat> each = worker.seats.values().iterator(); each.hasNext(); ) {
+            Seat seat = each.next();
+            if (which.test(seat)) {
+                endPoll(seat);
+                memory.workers().add(-Seat.BYTES);
+                each.remove();
+            }
+        }
+    }
+
+    // Tasks that were taken from a worker
+
+    /** Notes that a held task is about to be taken from its worker, which may go on with it. */
+    void announceLoss(Task task) {
+        Worker worker = holderOf(task);
+        TaskId id = task.id();
+        worker.lost.put(id.grant(), id);
+        worker.seats.values().forEach(seat -> seat.unannounced.add(id));
+        losers.put(id.grant(), worker);
+        memory.tasks().add(Task.BYTES);
+    }
+
+    /**
+     * Frees the room of a lost task, because its worker has answered. Returns whether it was one.
+     */
+    boolean onAnswer(TaskId id, Optional<String> principal) {
+        Worker worker = losers.get(id.grant());
+        if (worker == null
+                || worker.isForeignTo(principal)
+                || !worker.lost.get(id.grant()).equals(id)) {
+            return false;
+        }
+        forgetLost(worker, id.grant());
+        return true;
+    }
+
+    /** Frees the room of the lost tasks that the worker has never received. */
+    void forgetLostAfter(Worker worker, Grant received) {
+        while (worker.lost.higherKey(received) != null) {
+            forgetLost(worker, worker.lost.lastKey());
+        }
+    }
+
+    private void forgetLost(Worker worker, Grant grant) {
+        TaskId id = worker.lost.remove(grant);
+        worker.seats.values().forEach(seat -> seat.unannounced.remove(id));
+        losers.remove(grant);
+        memory.tasks().add(-Task.BYTES);
+    }
+}
