@@ -62,6 +62,7 @@ find_java_options() {
 }
 
 add_node_options() {
+  add_options -Dhttp.maxConnections=64 # idle connections to a bucket; the first fetch of an issuer's keys would fix it at 5
   # Less inlining saves a third of the compiler's time in the first minute of load.
   add_options -XX:FreqInlineSize=80 -XX:InlineSmallCode=1000 -XX:MaxInlineLevel=9
   add_options -XX:MaxTenuringThreshold=2 # halves the pauses, which would copy the same long-lived objects 15 times

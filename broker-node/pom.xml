@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.taffrail</groupId>
+      <artifactId>tier-store</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.taffrail</groupId>
       <artifactId>grpc-api</artifactId>
     </dependency>
     <dependency>

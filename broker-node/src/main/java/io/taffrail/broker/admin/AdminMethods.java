@@ -22,6 +22,7 @@ import java.util.function.Function;
 /** AdminService. Every method has a handler in a class of this package. */
 public final class AdminMethods {
     private final TopicChanges changes;
+    private final RestoreMethod restore;
     private final TopicQueries topics;
     private final ClusterQueries cluster;
     private final QuorumMethods quorum;
@@ -48,10 +49,15 @@ public final class AdminMethods {
             ProgressReports progress,
             DirectoryReport directories,
             StorageReports storage,
+            TierAccess tiers,
             NodeFacts facts,
             ScheduledExecutorService executor) {
         TopicDescriptions descriptions = new TopicDescriptions(facts.topicDefaults());
-        this.changes = new TopicChanges(view, controller, descriptions, facts.largestBatchBytes());
+        StoreAdmission admission = new StoreAdmission(view, controller, tiers);
+        this.restore = new RestoreMethod(view, controller, admission, tiers, descriptions);
+        this.changes =
+                new TopicChanges(
+                        view, controller, descriptions, admission, facts.largestBatchBytes());
         this.topics = new TopicQueries(view, descriptions, progress);
         this.reassignments = new ReassignmentMethods(view, controller, progress);
         this.elections = new ElectionMethod(controller);
@@ -85,6 +91,7 @@ public final class AdminMethods {
         return List.of(
                 unary(AdminServiceGrpc.getCreateTopicMethod(), changes::create),
                 unary(AdminServiceGrpc.getDeleteTopicMethod(), changes::delete),
+                unary(AdminServiceGrpc.getRestoreTopicMethod(), restore::restore),
                 unary(AdminServiceGrpc.getAlterTopicConfigMethod(), changes::alterConfig),
                 unary(AdminServiceGrpc.getCreatePartitionsMethod(), changes::createPartitions),
                 unary(AdminServiceGrpc.getListTopicsMethod(), topics::list),

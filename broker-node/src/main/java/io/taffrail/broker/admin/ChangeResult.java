@@ -8,6 +8,7 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.tier.TierChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,12 +22,14 @@ import java.util.Optional;
  * @param deleted id of the deleted topic
  * @param partitions created or changed partitions, in order
  * @param broker changed broker
+ * @param tierId tier that the topic has got, or an empty text
  */
 record ChangeResult(
         Optional<TopicEntry> topic,
         Optional<TopicId> deleted,
         List<PartitionEntry> partitions,
-        Optional<BrokerEntry> broker) {
+        Optional<BrokerEntry> broker,
+        String tierId) {
     ChangeResult {
         partitions = List.copyOf(partitions);
     }
@@ -36,6 +39,7 @@ record ChangeResult(
         Optional<TopicId> deleted = Optional.empty();
         List<PartitionEntry> partitions = new ArrayList<>();
         Optional<BrokerEntry> broker = Optional.empty();
+        String tierId = "";
         for (MetadataChange change : MetadataTranslator.toModels(response.getChangesList())) {
             if (change instanceof MetadataChange.TopicChanged changed) {
                 topic = Optional.of(changed.topic());
@@ -45,8 +49,11 @@ record ChangeResult(
                 partitions.add(changed.partition());
             } else if (change instanceof MetadataChange.BrokerChanged changed) {
                 broker = Optional.of(changed.broker());
+            } else if (change instanceof MetadataChange.TierChanged changed
+                    && changed.change() instanceof TierChange.TopicPlaced placed) {
+                tierId = placed.tier().tierId().toString();
             }
         }
-        return new ChangeResult(topic, deleted, partitions, broker);
+        return new ChangeResult(topic, deleted, partitions, broker, tierId);
     }
 }

@@ -15,7 +15,6 @@ import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
-import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.broker.forward.ForwardedCalls;
@@ -32,7 +31,6 @@ import io.taffrail.model.cluster.PartitionerType;
 import io.taffrail.model.cluster.TopicEntry;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -110,7 +108,9 @@ final class ClusterQueries {
                         : CompletableFuture.completedFuture(unknown);
         List<PartitionLoss> losses = PartitionLoss.in(image);
         return quorum.thenApply(found -> LossVerdict.of(losses, cluster, found))
-                .thenCombine(notices(image), HealthVerdict.Builder::addAllNotices)
+                .thenCombine(
+                        storageReports(image),
+                        (verdict, reports) -> complete(verdict, reports, image))
                 .thenApply(verdict -> cluster.toBuilder().setVerdict(verdict).build());
     }
 
@@ -138,7 +138,8 @@ final class ClusterQueries {
                 .orElseThrow();
     }
 
-    private CompletableFuture<List<HealthProblem>> notices(MetadataImage image) {
+    /** Completes with the reports of the brokers that answer. */
+    private CompletableFuture<List<DescribeStorageResponse>> storageReports(MetadataImage image) {
         var answers =
                 image.brokers().stream()
                         .map(
@@ -149,18 +150,23 @@ final class ClusterQueries {
                         .toList();
         return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
                 .thenApply(
-                        all -> {
-                            List<HealthProblem> notices = new ArrayList<>();
-                            for (var answer : answers) {
-                                answer.join()
-                                        .filter(DescribeStorageResponse::hasJournalNotice)
-                                        .ifPresent(found -> notices.add(found.getJournalNotice()));
-                            }
-                            HealthNotices.ofUpgrade(image).ifPresent(notices::add);
-                            notices.addAll(
-                                    HealthNotices.ofRacks(image, facts.controllerIds().get()));
-                            return notices;
-                        });
+                        all -> answers.stream().flatMap(answer -> answer.join().stream()).toList());
+    }
+
+    private HealthVerdict.Builder complete(
+            HealthVerdict.Builder verdict,
+            List<DescribeStorageResponse> reports,
+            MetadataImage image) {
+        for (DescribeStorageResponse report : reports) {
+            verdict.addAllProblems(report.getTierProblemsList())
+                    .addAllNotices(report.getQueueNoticesList());
+            if (report.hasJournalNotice()) {
+                verdict.addNotices(report.getJournalNotice());
+            }
+        }
+        HealthNotices.ofUpgrade(image).ifPresent(verdict::addNotices);
+        return verdict.addAllNotices(HealthNotices.ofRacks(image, facts.controllerIds().get()))
+                .setHealthy(verdict.getProblemsCount() == 0);
     }
 
     private BrokerSummary summary(

@@ -14,8 +14,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Partition that may lack acknowledged records, as the metadata shows it (I10). */
-public record PartitionLoss(String topic, PartitionEntry entry, LossCause cause) {
+/**
+ * Partition that may lack acknowledged records, as the metadata shows it (I10).
+ *
+ * @param uploadedEndOffset offset below which the object store has the records, or 0
+ */
+public record PartitionLoss(
+        String topic, PartitionEntry entry, LossCause cause, long uploadedEndOffset) {
     /** Returns all such partitions, by topic and number. */
     public static List<PartitionLoss> in(MetadataImage image) {
         List<PartitionLoss> found = new ArrayList<>();
@@ -27,7 +32,12 @@ public record PartitionLoss(String topic, PartitionEntry entry, LossCause cause)
                                 cause ->
                                         found.add(
                                                 new PartitionLoss(
-                                                        topic.topic().name(), entry, cause)));
+                                                        topic.topic().name(),
+                                                        entry,
+                                                        cause,
+                                                        image.tiers()
+                                                                .stateOf(id, entry.partition())
+                                                                .uploadedEndOffset())));
             }
         }
         return found;
@@ -56,7 +66,7 @@ public record PartitionLoss(String topic, PartitionEntry entry, LossCause cause)
     /** Returns the first offset that may be lost, if the metadata has it. */
     OptionalLong fromOffset() {
         if (entry.hasLostAllLogs()) {
-            return OptionalLong.of(0);
+            return OptionalLong.of(uploadedEndOffset);
         }
         return entry.loss()
                 .filter(mark -> !blocksRepair() || mark.cause() != PossibleLoss.Cause.TORN_TAIL)

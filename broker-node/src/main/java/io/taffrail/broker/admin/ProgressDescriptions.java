@@ -6,8 +6,10 @@ import io.taffrail.api.internal.v1.FollowerProgress;
 import io.taffrail.api.internal.v1.PartitionProgress;
 import io.taffrail.api.v1.PartitionDescription;
 import io.taffrail.api.v1.PartitionOffsets;
+import io.taffrail.api.v1.PartitionTier;
 import io.taffrail.api.v1.ReplicaDescription;
 import io.taffrail.api.v1.ReplicaProgress;
+import io.taffrail.broker.tier.UploadProgress;
 
 /** Translator of the leaders' progress reports to what clients see of them. */
 final class ProgressDescriptions {
@@ -23,6 +25,9 @@ final class ProgressDescriptions {
             offsets.setHighWatermark(progress.getHighWatermark());
         }
         PartitionDescription.Builder result = description.toBuilder().setOffsets(offsets);
+        if (progress.hasTier()) {
+            result.setTier(progress.getTier());
+        }
         for (ReplicaDescription.Builder replica : result.getReplicasBuilderList()) {
             if (description.hasLeaderId() && replica.getBrokerId() == description.getLeaderId()) {
                 replica.setProgress(ofLeader(progress));
@@ -35,6 +40,23 @@ final class ProgressDescriptions {
             }
         }
         return result.build();
+    }
+
+    static PartitionTier of(UploadProgress uploads) {
+        return PartitionTier.newBuilder()
+                .setLocalStartOffset(uploads.localStartOffset())
+                .setUploadedEndOffset(uploads.uploadedEndOffset())
+                .setRemoteBytes(uploads.remoteBytes())
+                .setPendingBytes(uploads.pendingBytes())
+                .setUploadLag(duration(uploads.lag().toMillis()))
+                .build();
+    }
+
+    private static Duration duration(long ms) {
+        return Duration.newBuilder()
+                .setSeconds(ms / 1000)
+                .setNanos((int) (ms % 1000) * 1_000_000)
+                .build();
     }
 
     private static ReplicaProgress ofLeader(PartitionProgress progress) {
@@ -52,10 +74,7 @@ final class ProgressDescriptions {
                 .setAcknowledgedOffset(follower.getAcknowledgedOffset())
                 .setLagRecords(
                         Math.max(0, progress.getLogEndOffset() - follower.getAcknowledgedOffset()))
-                .setLagTime(
-                        Duration.newBuilder()
-                                .setSeconds(lagMs / 1000)
-                                .setNanos((int) (lagMs % 1000) * 1_000_000))
+                .setLagTime(duration(lagMs))
                 .build();
     }
 }

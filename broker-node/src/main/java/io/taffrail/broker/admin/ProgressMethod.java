@@ -17,6 +17,7 @@ import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
 import io.taffrail.broker.replication.PartitionQuery;
 import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -127,6 +128,10 @@ public final class ProgressMethod {
                         .setPartition(target.getPartition())
                         .setLeaderEpoch(leader.leaderEpoch())
                         .setLogStartOffset(leader.logStartOffset());
+        leader.tier()
+                .flatMap(PartitionTier::leadership)
+                .ifPresent(
+                        uploads -> progress.setTier(ProgressDescriptions.of(uploads.progress())));
         leader.highWatermark().ifPresent(progress::setHighWatermark);
         for (LeaderState.Standing follower : leader.followers()) {
             progress.addFollowers(
@@ -139,7 +144,7 @@ public final class ProgressMethod {
         return progress.setLogEndOffset(leader.logEndOffset())
                 .setReceivedBytes(leader.traffic().receivedBytes())
                 .setServedBytes(leader.traffic().servedBytes())
-                .setLogBytes(leader.logBytes(leader.logStartOffset()))
+                .setLogBytes(leader.logBytes(leader.localStartOffset()))
                 .build();
     }
 }

@@ -2,34 +2,44 @@
 package io.taffrail.broker.admin;
 
 import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.DescribeStorageRequest;
 import io.taffrail.api.internal.v1.DescribeStorageResponse;
 import io.taffrail.api.internal.v1.LogDamage;
+import io.taffrail.api.internal.v1.ProbeStoreRequest;
+import io.taffrail.api.internal.v1.ProbeStoreResponse;
 import io.taffrail.api.internal.v1.StorageServiceGrpc;
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.LostRange;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.replication.Replicas;
 import io.taffrail.broker.replication.SalvageResult;
+import io.taffrail.broker.tier.TierHealth;
 import io.taffrail.logstore.LogSalvage;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.journal.JournalStatus;
 import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.model.TopicId;
+import io.taffrail.tier.bucket.StoreMarker;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * StorageService: describes the journal and the damaged logs of this broker. Thread-safe. Never
- * waits for the disk.
+ * StorageService: describes the journal, the damaged logs and the object store of this broker.
+ * Thread-safe. Never waits for the disk.
  */
 public final class StorageMethod {
     static final int MAX_PARTITIONS = 500;
@@ -38,11 +48,26 @@ public final class StorageMethod {
     private final int brokerId;
     private final Supplier<JournalStatus> journal;
     private final Replicas replicas;
+    private final TierHealth tiers;
+    private final Supplier<List<HealthProblem>> queueNotices;
+    private final ObjectStore store;
+    private final Executor storeThreads;
 
-    public StorageMethod(int brokerId, Supplier<JournalStatus> journal, Replicas replicas) {
+    public StorageMethod(
+            int brokerId,
+            Supplier<JournalStatus> journal,
+            Replicas replicas,
+            TierHealth tiers,
+            Supplier<List<HealthProblem>> queueNotices,
+            ObjectStore store,
+            Executor storeThreads) {
         this.brokerId = brokerId;
         this.journal = journal;
         this.replicas = replicas;
+        this.tiers = tiers;
+        this.queueNotices = queueNotices;
+        this.store = store;
+        this.storeThreads = storeThreads;
     }
 
     public ServerServiceDefinition service() {
@@ -51,7 +76,9 @@ public final class StorageMethod {
                 List.of(
                         MethodDefinitions.unary(
                                 StorageServiceGrpc.getDescribeStorageMethod(),
-                                request -> CompletableFuture.completedFuture(describe(request)))));
+                                request -> CompletableFuture.completedFuture(describe(request))),
+                        MethodDefinitions.unary(
+                                StorageServiceGrpc.getProbeStoreMethod(), this::probe)));
     }
 
     /**
@@ -73,9 +100,58 @@ public final class StorageMethod {
         };
     }
 
+    /**
+     * Returns probes that ask this object about this broker, and other brokers about themselves.
+     */
+    public TierAccess.Probes probes(Forwarding forwarding) {
+        return (broker, storeId, atMost) -> {
+            ProbeStoreRequest request =
+                    ProbeStoreRequest.newBuilder()
+                            .setStoreId(TierTranslator.toProto(storeId))
+                            .build();
+            CompletableFuture<Optional<ProbeStoreResponse>> answer =
+                    broker.brokerId() == brokerId
+                            ? probe(request).thenApply(Optional::of)
+                            : forwarding.askBroker(
+                                    StorageServiceGrpc.getProbeStoreMethod(),
+                                    request,
+                                    atMost,
+                                    broker.apiAddress().orElseThrow());
+            return answer.thenApply(
+                    found ->
+                            found.map(ProbeStoreResponse::getFailure)
+                                    .or(
+                                            () ->
+                                                    Optional.of(
+                                                            "the broker or its store has not answered within %d s"
+                                                                    .formatted(atMost.toSeconds())))
+                                    .filter(failure -> !failure.isEmpty()));
+        };
+    }
+
+    private CompletableFuture<ProbeStoreResponse> probe(ProbeStoreRequest request) {
+        if (request.getStoreId().size() != TopicId.BYTES) {
+            throw InvalidArgument.of("store_id", "must have 16 bytes");
+        }
+        UUID storeId = TierTranslator.toUuid(request.getStoreId());
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        StoreMarker.probe(store, storeId, brokerId);
+                        return ProbeStoreResponse.getDefaultInstance();
+                    } catch (StoreException e) {
+                        return ProbeStoreResponse.newBuilder().setFailure(e.getMessage()).build();
+                    }
+                },
+                storeThreads);
+    }
+
     private DescribeStorageResponse describe(DescribeStorageRequest request) {
         InvalidArgument.unlessWithin(0, request.getPartitionsCount(), MAX_PARTITIONS, "partitions");
-        DescribeStorageResponse.Builder response = DescribeStorageResponse.newBuilder();
+        DescribeStorageResponse.Builder response =
+                DescribeStorageResponse.newBuilder()
+                        .addAllTierProblems(tiers.problems())
+                        .addAllQueueNotices(queueNotices.get());
         HealthNotices.ofJournal(brokerId, journal.get().state())
                 .ifPresent(response::setJournalNotice);
         for (PartitionRef partition : request.getPartitionsList()) {

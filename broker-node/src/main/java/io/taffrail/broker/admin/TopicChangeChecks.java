@@ -7,12 +7,15 @@ import io.taffrail.api.v1.CreatePartitionsRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
+import io.taffrail.api.v1.RestoreTopicRequest;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicSetting;
+import io.taffrail.model.tier.TierId;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Checks of requests that change topics. They refuse what no cluster accepts, before it is sent to
@@ -60,6 +63,24 @@ final class TopicChangeChecks {
             throw InvalidArgument.of(
                     "replication_factor", "must not be set together with assignments");
         }
+    }
+
+    /** Returns the tier that the request names, if it names one. */
+    static Optional<TierId> check(RestoreTopicRequest request) {
+        checkNaming(request.getTopic(), "");
+        InvalidArgument.unlessWithin(
+                0, request.getReplicationFactor(), MAX_REPLICAS, "replication_factor");
+        checkConfigs(request.getConfigsMap());
+        if (request.containsConfigs(TopicSetting.TIMESTAMP.key())) {
+            throw InvalidArgument.of(
+                    "configs",
+                    "timestamp cannot be changed, because the objects are indexed by it");
+        }
+        Optional<TierId> tierId = TierId.parse(request.getTierId());
+        if (tierId.isEmpty() && !request.getTierId().isEmpty()) {
+            throw InvalidArgument.of("tier_id", "must be a tier id, which is a UUID in lower case");
+        }
+        return tierId;
     }
 
     static void check(DeleteTopicRequest request) {

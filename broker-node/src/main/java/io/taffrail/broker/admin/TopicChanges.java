@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.grpc.Context;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.AlterTopicConfigResponse;
@@ -17,10 +18,13 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.config.TopicDefaults;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /**
  * Methods of AdminService that change topics. They check the form of a request, send it unchanged
@@ -32,6 +36,7 @@ final class TopicChanges {
     private final ClusterView view;
     private final ActiveController controller;
     private final TopicDescriptions descriptions;
+    private final StoreAdmission admission;
     private final int largestBatchBytes;
 
     /**
@@ -44,9 +49,11 @@ final class TopicChanges {
             ClusterView view,
             ActiveController controller,
             TopicDescriptions descriptions,
+            StoreAdmission admission,
             int largestBatchBytes) {
         this.largestBatchBytes = largestBatchBytes;
         this.view = view;
+        this.admission = admission;
         this.controller = controller;
         this.descriptions = descriptions;
     }
@@ -54,7 +61,13 @@ final class TopicChanges {
     CompletableFuture<CreateTopicResponse> create(CreateTopicRequest request) {
         TopicChangeChecks.check(request);
         TopicChangeChecks.checkBatchBytes(request.getConfigsMap(), largestBatchBytes);
-        return administer(AdministerRequest.newBuilder().setCreateTopic(request))
+        return administerWithStore(
+                        TopicDefaults.isTiered(request.getConfigsMap()),
+                        request.getValidateOnly(),
+                        validateOnly ->
+                                AdministerRequest.newBuilder()
+                                        .setCreateTopic(
+                                                request.toBuilder().setValidateOnly(validateOnly)))
                 .thenApply(
                         result -> {
                             TopicEntry topic = result.topic().orElseThrow();
@@ -62,6 +75,7 @@ final class TopicChanges {
                                     .setTopic(
                                             descriptions
                                                     .description(topic, result.partitions().size())
+                                                    .setTierId(result.tierId())
                                                     .addAllPartitions(
                                                             describe(result.partitions())))
                                     .build();
@@ -81,7 +95,18 @@ final class TopicChanges {
     CompletableFuture<AlterTopicConfigResponse> alterConfig(AlterTopicConfigRequest request) {
         TopicChangeChecks.check(request);
         TopicChangeChecks.checkBatchBytes(request.getConfigsMap(), largestBatchBytes);
-        return administer(AdministerRequest.newBuilder().setAlterTopicConfig(request))
+        boolean isTiered =
+                view.image()
+                        .topic(request.getTopic())
+                        .filter(topic -> TopicDefaults.isTiered(topic.topic().configs()))
+                        .isPresent();
+        return administerWithStore(
+                        TopicDefaults.isTiered(request.getConfigsMap()) && !isTiered,
+                        request.getValidateOnly(),
+                        validateOnly ->
+                                AdministerRequest.newBuilder()
+                                        .setAlterTopicConfig(
+                                                request.toBuilder().setValidateOnly(validateOnly)))
                 .thenApply(
                         result ->
                                 AlterTopicConfigResponse.newBuilder()
@@ -112,6 +137,26 @@ final class TopicChanges {
                                 CreatePartitionsResponse.newBuilder()
                                         .addAllPartitions(describe(result.partitions()))
                                         .build());
+    }
+
+    /**
+     * Sends a change. If it turns tiering on, the controller checks it first, and then all brokers
+     * check the store (S13).
+     *
+     * @param request returns the change with this value of {@code validate_only}
+     */
+    private CompletableFuture<ChangeResult> administerWithStore(
+            boolean turnsOn,
+            boolean validateOnly,
+            Function<Boolean, AdministerRequest.Builder> request) {
+        if (!turnsOn) {
+            return administer(request.apply(validateOnly));
+        }
+        Duration atMost = CallDeadline.remaining(AT_MOST);
+        Executor inCall = Context.current().fixedContextExecutor(Runnable::run);
+        return administer(request.apply(true))
+                .thenCompose(valid -> admission.admit(validateOnly, atMost))
+                .thenComposeAsync(admitted -> administer(request.apply(validateOnly)), inCall);
     }
 
     private CompletableFuture<ChangeResult> administer(AdministerRequest.Builder request) {

@@ -74,7 +74,8 @@ final class TopicDescriptions {
                 .setName(setting.key())
                 .setValue(inEffect(topic, setting, defaults.effective(topic.configs(), setting)))
                 .setSource(source(topic, setting))
-                .setInheritedValue(inEffect(topic, setting, defaults.inherited(setting)))
+                .setInheritedValue(
+                        inEffect(topic, setting, defaults.inherited(topic.configs(), setting)))
                 .setReadOnly(setting.fixed())
                 .setDocumentation(setting.documentation())
                 .build();

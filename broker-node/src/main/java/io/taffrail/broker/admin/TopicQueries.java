@@ -141,6 +141,9 @@ final class TopicQueries {
         List<PartitionEntry> asked =
                 first < end ? topic.partitions().subList(first, end) : List.of();
         TopicDescription.Builder description = descriptions.description(topic.topic(), count);
+        image.tiers()
+                .of(topic.topic().topicId())
+                .ifPresent(tier -> description.setTierId(tier.tierId().toString()));
         DescribeTopicResponse.Builder response = DescribeTopicResponse.newBuilder();
         if (end < count) {
             response.setNextPageToken(Page.tokenAfter(Integer.toString(end - 1)));

@@ -5,6 +5,7 @@ import io.taffrail.api.internal.v1.PartitionProgress;
 import io.taffrail.api.v1.TopicStatistics;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -16,7 +17,15 @@ final class TopicSums {
     static TopicStatistics of(TopicImage topic, ProgressReports.Reports reports) {
         List<PartitionProgress> all =
                 topic.partitions().stream().flatMap(each -> reports.of(each).stream()).toList();
-        return TopicStatistics.newBuilder()
+        TopicStatistics.Builder sums = TopicStatistics.newBuilder();
+        all.stream()
+                .filter(PartitionProgress::hasTier)
+                .map(each -> each.getTier().getUploadLag())
+                .max(
+                        Comparator.comparingLong(
+                                lag -> lag.getSeconds() * 1_000_000_000 + lag.getNanos()))
+                .ifPresent(sums::setUploadLag);
+        return sums.setRemoteBytes(sum(all, each -> each.getTier().getRemoteBytes()))
                 .setReportedPartitionCount(all.size())
                 .setUnderReplicatedPartitionCount(count(topic, PartitionEntry::isUnderReplicated))
                 .setLeaderlessPartitionCount(count(topic, each -> each.leader().isEmpty()))

@@ -8,7 +8,6 @@ import io.taffrail.model.config.TopicSetting;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -317,6 +316,12 @@ final class ConfigTable {
                             + " for groups and positions, a quarter for members, and a quarter for"
                             + " waiting requests. Above it, new groups and members are refused,"
                             + " and existing ones continue. auto: an eighth of the heap.");
+    static final ConfigKey<Optional<Long>> QUEUES_MEMORY =
+            new ConfigKey<>(
+                    "queues.max.bytes",
+                    ValueType.orAuto(ValueType.bytes(4 * MIB, 1L << 40)),
+                    "auto",
+                    "Maximum memory for the work queues that this broker coordinates. One queue gets about 900 open tasks for each MiB. At the limit, later records wait, and open tasks continue. auto: an eighth of the heap.");
     static final ConfigKey<Duration> TRANSACTION_TIMEOUT =
             new ConfigKey<>(
                     "transactions.max.timeout.ms",
@@ -385,6 +390,7 @@ final class ConfigTable {
                                     COMPACTION_INTERVAL,
                                     CHECKPOINT_INTERVAL,
                                     SCRUB_INTERVAL)),
+                    TierKeys.SECTION,
                     new ConfigSection(
                             "Limits",
                             List.of(
@@ -400,10 +406,11 @@ final class ConfigTable {
                                     FETCH_RESPONSE,
                                     FETCH_BUFFER,
                                     GROUPS_MEMORY,
+                                    QUEUES_MEMORY,
                                     TRANSACTION_TIMEOUT)),
                     new ConfigSection(
                             "Defaults of topics' settings",
-                            Arrays.stream(TopicSetting.values())
+                            TopicSetting.withClusterDefault().stream()
                                     .<ConfigKey<?>>map(ConfigTable::topicDefault)
                                     .toList()));
 

@@ -14,6 +14,7 @@ import io.taffrail.broker.server.ApiLimits;
  * @param produce limits for producers
  * @param fetch limits for consumers
  * @param groups limits for consumer groups
+ * @param queueBytes maximum memory of work queues
  * @param maxProducers maximum number of idempotent producers that all logs remember
  * @param memory limits that follow from the node's memory. The other components override its
  *     defaults
@@ -23,5 +24,6 @@ public record LimitsConfig(
         ProduceLimits produce,
         FetchLimits fetch,
         GroupLimits groups,
+        long queueBytes,
         int maxProducers,
         MemoryPlan memory) {}

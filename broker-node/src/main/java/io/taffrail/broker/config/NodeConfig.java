@@ -36,6 +36,7 @@ public record NodeConfig(
         Duration sessionTimeout,
         TopicsConfig topics,
         StorageConfig storage,
+        TierConfig tier,
         ReplicationConfig replication,
         LimitsConfig limits,
         LogFormat logFormat,

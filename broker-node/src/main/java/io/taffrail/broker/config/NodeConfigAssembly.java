@@ -30,11 +30,19 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
                 values.get(ConfigTable.SESSION_TIMEOUT),
                 topics(),
                 storage(),
+                TierKeys.assemble(values, memory),
                 new ReplicationConfig(
                         values.get(ConfigTable.REPLICA_LAG),
                         values.get(ConfigTable.CATCH_UP_RATE),
                         replicaLimits()),
-                new LimitsConfig(api(), produce(), fetch(), groups(), maxProducers(), memory),
+                new LimitsConfig(
+                        api(),
+                        produce(),
+                        fetch(),
+                        groups(),
+                        values.get(ConfigTable.QUEUES_MEMORY).orElse(memory.queueBytes()),
+                        maxProducers(),
+                        memory),
                 values.get(ConfigTable.LOG_FORMAT),
                 new TracesConfig(
                         values.get(ConfigTable.TRACES_ENDPOINT),
@@ -82,7 +90,7 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
 
     private TopicsConfig topics() {
         Map<TopicSetting, String> defaults = new EnumMap<>(TopicSetting.class);
-        for (TopicSetting setting : TopicSetting.values()) {
+        for (TopicSetting setting : TopicSetting.withClusterDefault()) {
             ConfigKey<String> key = ConfigTable.topicDefault(setting);
             if (values.isGiven(key)) {
                 defaults.put(setting, values.get(key));

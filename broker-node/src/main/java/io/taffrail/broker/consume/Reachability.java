@@ -36,7 +36,7 @@ import java.util.function.Consumer;
  */
 public final class Reachability {
     /** Silence after which another node counts as out of reach. */
-    static final Duration SILENCE = Duration.ofMillis(GroupTimeouts.DEFAULT.sessionMs());
+    public static final Duration SILENCE = Duration.ofMillis(GroupTimeouts.DEFAULT.sessionMs());
 
     private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(5);
@@ -67,7 +67,7 @@ public final class Reachability {
     }
 
     /** Returns whether a client could go to another broker, as far as the metadata says. */
-    boolean hasOtherBrokers() {
+    public boolean hasOtherBrokers() {
         return !others().isEmpty();
     }
 
@@ -82,7 +82,7 @@ public final class Reachability {
      * partitions. A partition without a leader is no obstacle, because no other broker could read
      * it either.
      */
-    Optional<String> findObstacle(Collection<TopicPartition> partitions) {
+    public Optional<String> findObstacle(Collection<TopicPartition> partitions) {
         if (comparisonDue.getAndSet(false)) {
             others().forEach(this::compareMetadata);
         }

@@ -65,9 +65,16 @@ final class CoordinatorAnswers {
             case DESCRIBE ->
                     coordinator
                             .read(
-                                    state ->
-                                            GroupDescriptions.describe(
-                                                    state, request.getDescribe(), visible(request)))
+                                    state -> {
+                                        coordinator
+                                                .refusalOfName(request.getDescribe().getGroupId())
+                                                .ifPresent(
+                                                        why -> {
+                                                            throw StatusTranslator.toException(why);
+                                                        });
+                                        return GroupDescriptions.describe(
+                                                state, request.getDescribe(), visible(request));
+                                    })
                             .thenApply(answer -> response.setDescribe(answer).build());
             case SET_POSITIONS ->
                     reset(coordinator, request.getSetPositions())
@@ -94,6 +101,11 @@ final class CoordinatorAnswers {
                                     request.getWriter(),
                                     GroupTranslator.unlessEmpty(request.getPrincipal()))
                             .thenApply(answer -> response.setWriter(answer).build());
+            case QUEUE ->
+                    coordinator
+                            .queues()
+                            .answer(request.getQueue(), coordinator::has)
+                            .thenApply(answer -> response.setQueue(answer).build());
             case REQUEST_NOT_SET ->
                     fail(
                             LogFailure.invalidArgument(

@@ -8,6 +8,7 @@ import io.taffrail.broker.share.ShareLeaders;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
 
 /**
  * What all coordinators of a broker share.
@@ -18,6 +19,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param views finds what the logs hold around positions
  * @param shares appends the markers of transactions
  * @param counts counts events for metrics
+ * @param queues returns the reader of the queues in one log
  */
 record CoordinatorEnvironment(
         ScheduledExecutorService thread,
@@ -30,7 +32,8 @@ record CoordinatorEnvironment(
         GroupCounts counts,
         GroupMemory memory,
         GroupTimeouts timeouts,
-        CoordinatorRules rules) {
+        CoordinatorRules rules,
+        Supplier<QueueCoordinator.Loader> queues) {
     /** Runs a task on the coordinators' thread, unless the broker has stopped. */
     void run(Runnable task) {
         try {

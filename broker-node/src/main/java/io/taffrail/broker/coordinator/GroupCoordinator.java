@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import com.google.rpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.JoinRequest;
-import io.taffrail.broker.Subscription;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
 import io.taffrail.broker.group.CoordinatorRules;
@@ -18,27 +16,16 @@ import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.Reply;
 import io.taffrail.broker.group.StartQuery;
 import io.taffrail.broker.group.WriterShare;
-import io.taffrail.broker.replication.AppendTicket;
-import io.taffrail.broker.replication.PartitionLeader;
-import io.taffrail.logstore.AppendResult;
-import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.ProducedBatch;
-import java.time.Duration;
+import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -47,13 +34,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Coordinator of the groups of one partition of {@code __groups}, in one leader epoch. Lets {@link
- * CoordinatorRules} decide about events, appends the records, and sends messages and answers once
- * these are committed (G6). The next decision waits only for the write.
+ * CoordinatorRules} decide about events, and passes the records, messages and answers to the {@link
+ * CoordinatorLoop}.
  *
  * <p>Its state belongs to the coordinators' thread. Methods may be called from any thread, unless
  * their comments say otherwise.
  */
-final class GroupCoordinator {
+final class GroupCoordinator implements CoordinatorLoop.Part, MemberStreams.Events {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinator.class);
 
     /** Maximum number of events in one decision. */
@@ -62,64 +49,45 @@ final class GroupCoordinator {
     /** Number of waiting events above which no more members and calls are accepted. */
     private static final int MAX_WAITING = 20_000;
 
-    /** Time for a write, after which the coordinator starts again. */
-    private static final Duration APPEND_TIMEOUT = Duration.ofMinutes(1);
-
-    private final PartitionLeader leader;
+    private final CoordinatorLoop loop;
+    private final QueueCoordinator queues;
+    private final MemberStreams members;
     private final CoordinatorEnvironment environment;
     private final CoordinatorTime time;
-    private final AtomicLong lastStream = new AtomicLong();
-    private final AtomicBoolean progressQueued = new AtomicBoolean();
-
-    /** Streams whose answer to a heartbeat waits for a decision. A second one would add nothing. */
-    private final Set<Long> answered = ConcurrentHashMap.newKeySet();
 
     // For the coordinators' thread only
-    private final Deque<Task> waiting = new ArrayDeque<>();
-    private final Outbox outbox = new Outbox();
-    private final Map<Long, MemberStream> streams = new HashMap<>();
+    private final Deque<WaitingEvent> waiting = new ArrayDeque<>();
+
     private final PositionReview review;
     private final PendingMarkers markers;
     private final MarkerWaits markerWaits = new MarkerWaits();
     private final ExpiryWatch expiry;
-    private Subscription progress = () -> {};
-    private CoordinatorState state;
-    private List<Task> deciding = List.of(); // neither waiting nor in the outbox
-    private long endOffset;
-    private boolean turnQueued;
-    private boolean writing; // the records of a decision, on another thread
-    private boolean refused;
-    private Optional<LogFailure> ended = Optional.empty();
 
-    /**
-     * Event with the receiver of its reply, if a caller waits for one, or with the memory of a
-     * member's request.
-     */
-    private record Task(Event event, Optional<Consumer<Reply>> caller, Optional<Lease> lease) {
-        void refuse(LogFailure why) {
-            lease.ifPresent(Lease::end);
-            caller.ifPresent(waiting -> waiting.accept(new Reply.Refused(why)));
-        }
-    }
+    private CoordinatorState state;
+    private List<WaitingEvent> deciding = List.of(); // neither waiting nor in the outbox
+    private Optional<Lease> growth =
+            Optional.empty(); // while the records of a decision are written
+    private boolean refused;
 
     /**
      * Creates a coordinator.
      *
      * @param state state at the beginning of the epoch
-     * @param endOffset end of the log from which it was read
-     * @param writtenMs time of the last record in that log
+     * @param writtenMs time of the last record about groups
      */
     GroupCoordinator(
-            PartitionLeader leader,
+            CoordinatorLoop loop,
             CoordinatorState state,
-            long endOffset,
             long writtenMs,
+            QueueCoordinator queues,
             CoordinatorEnvironment environment) {
-        this.leader = leader;
+        this.loop = loop;
+        this.queues = queues;
+        this.members = new MemberStreams(loop.partition().partition(), environment, this);
         this.state = state;
-        this.endOffset = endOffset;
+
         this.environment = environment;
-        this.time = environment.time().fork();
+        this.time = loop.time();
         this.review = new PositionReview(state, environment, this::add);
         this.markers = new PendingMarkers(environment);
         this.expiry = new ExpiryWatch(writtenMs, time.now());
@@ -129,8 +97,11 @@ final class GroupCoordinator {
     void start() {
         environment.memory().add(state);
         markOnceCommitted(PendingMarkers.of(state.table().writers()));
-        progress = leader.subscribe(this::onProgressSoon);
-        onProgress(); // the leadership may have ended before
+        loop.start(List.of(this, queues));
+    }
+
+    QueueCoordinator queues() {
+        return queues;
     }
 
     // Requests
@@ -138,7 +109,8 @@ final class GroupCoordinator {
     /** Decides about an event. The future completes with the reply, and never fails. */
     CompletableFuture<Reply> ask(Event event) {
         CompletableFuture<Reply> reply = new CompletableFuture<>();
-        environment.run(() -> add(new Task(event, Optional.of(reply::complete), Optional.empty())));
+        environment.run(
+                () -> add(new WaitingEvent(event, Optional.of(reply::complete), Optional.empty())));
         return reply;
     }
 
@@ -155,13 +127,12 @@ final class GroupCoordinator {
     private <T> void read(Function<CoordinatorState, T> view, CompletableFuture<T> answer) {
         Consumer<LogFailure> fail =
                 why -> answer.completeExceptionally(StatusTranslator.toException(why));
-        if (ended.isPresent()) {
-            fail.accept(ended.get());
+        if (hasEnded()) {
+            fail.accept(loop.ended().get());
             return;
         }
         CoordinatorState now = state;
-        outbox.add(endOffset, time.ms(), () -> complete(answer, () -> view.apply(now)), fail);
-        sendCommitted();
+        loop.answer(() -> complete(answer, () -> view.apply(now)), fail);
     }
 
     private static <T> void complete(CompletableFuture<T> answer, Supplier<T> view) {
@@ -181,7 +152,7 @@ final class GroupCoordinator {
         environment.run(
                 () -> {
                     markerWaits.add(state.table().writers().unsettled(groupId), time.ms(), done);
-                    ended.ifPresent(markerWaits::end);
+                    loop.ended().ifPresent(markerWaits::end);
                 });
         return done;
     }
@@ -192,144 +163,53 @@ final class GroupCoordinator {
      * @param first request whose {@code open} has the member's id
      */
     MemberLink join(JoinRequest first, Caller caller, MemberStream stream) {
-        Link link = new Link(lastStream.incrementAndGet(), stream);
-        Optional<Lease> lease = admit(first);
-        if (lease.isEmpty()) {
-            stream.end(StatusTranslator.toStatus(environment.memory().busy()));
-            return link;
-        }
-        Event.Opened opened =
-                new Event.Opened(
-                        link.number,
-                        first.getOpen().getGroupId(),
-                        first.getOpen().getMemberId(),
-                        GroupTranslator.toModel(first.getOpen(), caller),
-                        GroupTranslator.toModels(first.getOpen().getOwnedList()));
-        environment.run(() -> open(opened, stream, lease.get()));
-        if (first.getReleasedCount() > 0 || first.getLeave()) {
-            link.pass(first, Optional.empty()); // the same lease covers it
-        }
-        return link;
-    }
-
-    private Optional<Lease> admit(JoinRequest request) {
-        return environment.memory().admit(leader.partition().partition(), RequestSizes.of(request));
-    }
-
-    private void open(Event.Opened opened, MemberStream stream, Lease lease) {
-        Optional<LogFailure> refusal = ended.or(this::overload);
-        if (refusal.isPresent()) {
-            lease.end();
-            stream.end(StatusTranslator.toStatus(refusal.get()));
-            return;
-        }
-        streams.put(opened.stream(), stream);
-        add(new Task(opened, Optional.empty(), Optional.of(lease)));
-    }
-
-    private final class Link implements MemberLink {
-        private final long number;
-        private final MemberStream stream;
-        private volatile boolean dropped;
-
-        Link(long number, MemberStream stream) {
-            this.number = number;
-            this.stream = stream;
-        }
-
-        @Override
-        public boolean isReady() {
-            return true;
-        }
-
-        @Override
-        public void send(JoinRequest request) {
-            if (dropped) {
-                return;
-            }
-            if (request.getReleasedCount() == 0 && !request.getLeave()) {
-                if (answered.add(number)) {
-                    pass(request, Optional.empty());
-                }
-                return;
-            }
-            Optional<Lease> lease = admit(request);
-            if (lease.isPresent()) {
-                pass(request, lease);
-                return;
-            }
-            dropped = true; // the member repeats its releases on its next stream
-            LogFailure why =
-                    LogFailure.of(LogError.RECONNECT, environment.memory().busy().message());
-            stream.end(StatusTranslator.toStatus(why));
-            report(new Event.Ended(number, true));
-        }
-
-        private void pass(JoinRequest request, Optional<Lease> lease) {
-            Event heard =
-                    new Event.Heard(
-                            number,
-                            GroupTranslator.toModels(request.getReleasedList()),
-                            request.getLeave());
-            environment.run(
-                    () -> {
-                        if (streams.containsKey(number)) {
-                            add(new Task(heard, Optional.empty(), lease));
-                        } else { // refused or ended
-                            answered.remove(number);
-                            lease.ifPresent(Lease::end);
-                        }
-                    });
-        }
-
-        @Override
-        public void disconnect() {
-            end(new Event.Ended(number, false));
-        }
-
-        @Override
-        public void abandon() {
-            end(new Event.Ended(number, true));
-        }
-
-        @Override
-        public void dismiss() {
-            end(new Event.Dismissed(number));
-        }
-
-        private void end(Event how) {
-            stream.close();
-            report(how);
-        }
-
-        private void report(Event how) {
-            environment.run(
-                    () -> {
-                        if (streams.remove(number) != null) {
-                            add(how);
-                        }
-                    });
-        }
+        return members.join(first, caller, stream);
     }
 
     // Events, on the coordinators' thread
 
-    /** Adds an event that no caller waits for. Called on the coordinators' thread. */
-    void add(Event event) {
-        add(new Task(event, Optional.empty(), Optional.empty()));
+    void follow(MetadataImage image, boolean confirmed) {
+        add(new Event.MetadataChanged(image, confirmed));
+        loop.runHere(() -> queues.follow(image, confirmed));
     }
 
-    private void add(Task task) {
-        Optional<LogFailure> refusal = task.caller().isPresent() ? ended.or(this::overload) : ended;
+    boolean has(String groupId) {
+        return state.table().group(groupId).isPresent();
+    }
+
+    /** Returns why no group can have a name: a queue has it. */
+    Optional<LogFailure> refusalOfName(String groupId) {
+        return queues.has(groupId) && !has(groupId)
+                ? Optional.of(
+                        LogFailure.of(
+                                LogError.WRONG_GROUP_KIND,
+                                "%s is a work queue, not a consumer group: use the calls and commands for queues, or another name"
+                                        .formatted(groupId)))
+                : Optional.empty();
+    }
+
+    @Override
+    public Optional<LogFailure> refusalOf(Event event) {
+        return loop.ended()
+                .or(this::overload)
+                .or(() -> event.namedGroup().flatMap(this::refusalOfName));
+    }
+
+    /** Adds an event that no caller waits for. Called on the coordinators' thread. */
+    void add(Event event) {
+        add(new WaitingEvent(event, Optional.empty(), Optional.empty()));
+    }
+
+    @Override
+    public void add(WaitingEvent task) {
+        Optional<LogFailure> refusal =
+                task.caller().isPresent() ? refusalOf(task.event()) : loop.ended();
         if (refusal.isPresent()) {
             task.refuse(refusal.get());
             return;
         }
         waiting.add(task);
-        if (!turnQueued) {
-            turnQueued = true;
-            environment.run(this::turn); // after all events that have arrived by now
-        }
+        loop.turnSoon();
     }
 
     private Optional<LogFailure> overload() {
@@ -339,7 +219,7 @@ final class GroupCoordinator {
                         LogFailure.of(
                                 LogError.OVERLOADED,
                                 "%d events wait for the coordinator %s"
-                                        .formatted(waiting.size(), leader.partition())));
+                                        .formatted(waiting.size(), loop.partition())));
     }
 
     /**
@@ -347,7 +227,8 @@ final class GroupCoordinator {
      * tries again what the log refused.
      */
     void tick() {
-        if (writing) {
+        loop.runHere(queues::tick);
+        if (loop.takeStall() || growth.isPresent()) {
             return; // time stands still, because members get no heartbeats meanwhile (G13)
         }
         long nowMs = time.ms();
@@ -355,7 +236,7 @@ final class GroupCoordinator {
             review.tick(state, nowMs);
         }
         refused = false;
-        outbox.expire(nowMs);
+        loop.expire(nowMs);
         markerWaits.tick(state.table().writers(), nowMs);
         markers.tick(state.table().writers(), nowMs);
         markers.takeConfirmed().ifPresent(this::add);
@@ -375,43 +256,33 @@ final class GroupCoordinator {
      */
     private void putFirst(Event running) {
         waiting.removeIf(task -> task.event() instanceof Event.Running);
-        waiting.addFirst(new Task(running, Optional.of(reply -> {}), Optional.empty()));
+        waiting.addFirst(new WaitingEvent(running, Optional.of(reply -> {}), Optional.empty()));
     }
 
-    private void turn() {
+    @Override
+    public void beforeTurn() {
         markers.takeConfirmed().ifPresent(this::add);
-        turnQueued = false;
-        decideAfter(() -> {});
     }
 
-    private void decideAfter(Runnable first) {
-        try {
-            first.run();
-            while (!waiting.isEmpty() && !writing && !refused && ended.isEmpty()) {
-                decide(Math.min(waiting.size(), MAX_EVENTS));
-            }
-        } catch (RuntimeException e) {
-            LOG.error("the coordinator {} failed and starts again", leader.partition(), e);
-            end(startsAgain());
+    @Override
+    public boolean decideNext() {
+        if (waiting.isEmpty() || refused) {
+            return false;
         }
-    }
-
-    private LogFailure startsAgain() {
-        return LogFailure.of(
-                LogError.RECONNECT,
-                "the coordinator %s starts again".formatted(leader.partition()));
+        decide(Math.min(waiting.size(), MAX_EVENTS));
+        return true;
     }
 
     /** Decides about the first {@code count} events that wait. */
     private void decide(int count) {
-        List<Task> tasks = waiting.stream().limit(count).toList();
+        List<WaitingEvent> tasks = waiting.stream().limit(count).toList();
         Moment now = time.now();
         Decision decision =
                 environment
                         .rules()
                         .decide(
                                 state,
-                                tasks.stream().map(Task::event).toList(),
+                                tasks.stream().map(WaitingEvent::event).toList(),
                                 now,
                                 environment.timeouts(),
                                 environment.memory().roomFor(state));
@@ -435,29 +306,19 @@ final class GroupCoordinator {
         }
         tasks.forEach(task -> waiting.remove());
         deciding = tasks;
-        decision.heartbeats().forEach(this::heartbeat);
+        decision.heartbeats().forEach(members::heartbeat);
         if (batches.isEmpty()) {
             accept(tasks, decision, now);
             return;
         }
-        writing = true;
-        CompletableFuture<AppendTicket> ticket =
-                leader.submit(
-                        batches, OptionalLong.of(endOffset), Acks.ALL, APPEND_TIMEOUT, () -> true);
-        Lease growth = environment.memory().reserve(state, decision);
-        Runnable onWritten =
-                () -> {
-                    growth.end();
-                    onWritten(tasks, decision, now, ticket.join());
-                };
-        var unused =
-                ticket.whenCompleteAsync(
-                        (none, thrown) -> decideAfter(onWritten), environment::run);
+        growth = Optional.of(environment.memory().reserve(state, decision));
+        loop.append(batches, refusal -> onWritten(tasks, decision, now, refusal));
     }
 
-    private void onWritten(List<Task> tasks, Decision decision, Moment now, AppendTicket ticket) {
-        writing = false;
-        Optional<LogFailure> refusal = ended.or(() -> appended(ticket));
+    private void onWritten(
+            List<WaitingEvent> tasks, Decision decision, Moment now, Optional<LogFailure> refusal) {
+        growth.ifPresent(Lease::end);
+        growth = Optional.empty();
         if (refusal.isPresent()) {
             refuse(tasks, refusal.get());
         } else {
@@ -465,31 +326,7 @@ final class GroupCoordinator {
         }
     }
 
-    private void heartbeat(long stream) {
-        Optional.ofNullable(streams.get(stream)).ifPresent(MemberStream::heartbeat);
-    }
-
-    /** Notes the new end of the log. Returns why it has refused the records, if it has. */
-    private Optional<LogFailure> appended(AppendTicket ticket) {
-        if (ticket instanceof AppendTicket.Refused refusal) {
-            if (refusal.batch() > 0
-                    || refusal.failure().error() == LogError.OFFSET_MISMATCH
-                    || refusal.failure().error() == LogError.NOT_COMMITTED_IN_TIME) {
-                LOG.error(
-                        "the log {} may differ from the state of its coordinator, which starts again:"
-                                + " {}",
-                        leader.partition(),
-                        refusal.failure().summary());
-                end(startsAgain());
-            }
-            return Optional.of(refusal.failure());
-        }
-        List<AppendResult> results = ((AppendTicket.Accepted) ticket).results();
-        endOffset = ((AppendResult.Appended) results.get(results.size() - 1)).endOffset();
-        return Optional.empty();
-    }
-
-    private void accept(List<Task> tasks, Decision decision, Moment now) {
+    private void accept(List<WaitingEvent> tasks, Decision decision, Moment now) {
         expiry.accepted(tasks.get(0).event(), decision, now);
         review.decided(state.table(), decision);
         markOnceCommitted(PendingMarkers.addedBy(decision, state.table().writers()));
@@ -500,7 +337,7 @@ final class GroupCoordinator {
         state = decision.next();
         markerWaits.tick(state.table().writers(), now.ms());
         count(decision);
-        decision.messages().forEach(message -> outbox.add(endOffset, () -> send(message)));
+        decision.messages().forEach(message -> loop.sendLater(() -> members.send(message)));
         holdUntilSent(tasks, decision);
         for (int i = 0; i < tasks.size(); i++) {
             Reply reply = decision.replies().get(i);
@@ -508,34 +345,33 @@ final class GroupCoordinator {
                     .caller()
                     .ifPresent(
                             caller ->
-                                    outbox.add(
-                                            endOffset,
+                                    loop.answerLater(
                                             now.ms(),
                                             () -> caller.accept(reply),
                                             why -> caller.accept(new Reply.Refused(why))));
         }
         deciding = List.of();
         decision.queries().forEach(this::findStarts);
-        sendCommitted();
+        loop.sendCommitted();
     }
 
     private void markOnceCommitted(List<WriterShare> shares) {
         if (!shares.isEmpty()) {
-            outbox.add(endOffset, () -> markers.send(shares));
+            loop.sendLater(() -> markers.send(shares));
         }
     }
 
     /** Counts the requests of members and the messages to them until the outbox has sent these. */
-    private void holdUntilSent(List<Task> tasks, Decision decision) {
-        for (Task task : tasks) {
-            task.lease().ifPresent(lease -> outbox.add(endOffset, lease));
+    private void holdUntilSent(List<WaitingEvent> tasks, Decision decision) {
+        for (WaitingEvent task : tasks) {
+            task.lease().ifPresent(loop::endLater);
             if (task.event() instanceof Event.Heard heard) {
-                answered.remove(heard.stream());
+                members.onDecided(heard.stream());
             }
         }
         if (!decision.messages().isEmpty()) {
             long bytes = decision.messages().stream().mapToLong(RequestSizes::of).sum();
-            outbox.add(endOffset, environment.memory().hold(leader.partition().partition(), bytes));
+            loop.endLater(environment.memory().hold(loop.partition().partition(), bytes));
         }
     }
 
@@ -582,15 +418,15 @@ final class GroupCoordinator {
      * Discards a decision. Callers get the failure. The other events stay in the queue, in their
      * order, until the next tick.
      */
-    private void refuse(List<Task> tasks, LogFailure why) {
-        LOG.debug("the log {} refuses records: {}", leader.partition(), why.summary());
+    private void refuse(List<WaitingEvent> tasks, LogFailure why) {
+
         refused = true;
         deciding = List.of();
 
-        List<Task> kept = new ArrayList<>(tasks);
+        List<WaitingEvent> kept = new ArrayList<>(tasks);
         for (int i = kept.size() - 1; i >= 0; i--) {
-            Task task = kept.get(i);
-            if (task.caller().isPresent() || ended.isPresent()) {
+            WaitingEvent task = kept.get(i);
+            if (task.caller().isPresent() || hasEnded()) {
                 task.refuse(why);
             } else {
                 waiting.addFirst(task);
@@ -613,45 +449,6 @@ final class GroupCoordinator {
                                                 }));
     }
 
-    // Messages
-
-    private void onProgressSoon() {
-        if (progressQueued.compareAndSet(false, true)) {
-            environment.run(
-                    () -> {
-                        progressQueued.set(false);
-                        onProgress();
-                    });
-        }
-    }
-
-    private void onProgress() {
-        if (ended.isEmpty() && leader.ended().isPresent()) {
-            end(leader.ended().get());
-        } else {
-            sendCommitted();
-        }
-    }
-
-    private void sendCommitted() {
-        leader.highWatermark().ifPresent(outbox::committed);
-    }
-
-    private void send(Message message) {
-        if (message instanceof Message.Changed changed) {
-            Optional.ofNullable(streams.get(changed.stream()))
-                    .ifPresent(
-                            stream ->
-                                    stream.send(
-                                            GroupTranslator.toProto(
-                                                    changed, environment.timeouts().sessionMs())));
-        } else if (message instanceof Message.End end) {
-            Status why =
-                    end.why().map(StatusTranslator::toStatus).orElseGet(Status::getDefaultInstance);
-            Optional.ofNullable(streams.remove(end.stream())).ifPresent(stream -> stream.end(why));
-        }
-    }
-
     /** Returns the present state. Called on the coordinators' thread. */
     CoordinatorState state() {
         return state;
@@ -661,7 +458,7 @@ final class GroupCoordinator {
 
     /** Returns whether this coordinator has ended. Called on the coordinators' thread. */
     boolean hasEnded() {
-        return ended.isPresent();
+        return loop.ended().isPresent();
     }
 
     /**
@@ -669,28 +466,18 @@ final class GroupCoordinator {
      * controllers. Called on the coordinators' thread.
      */
     void sendAway(LogFailure why) {
-        for (Map.Entry<Long, MemberStream> stream : List.copyOf(streams.entrySet())) {
-            streams.remove(stream.getKey());
-            stream.getValue().end(StatusTranslator.toStatus(why));
-            add(new Event.Ended(stream.getKey(), true));
-        }
+        members.sendAway(why);
     }
 
-    /** Ends all streams and fails all calls. Called on the coordinators' thread. */
-    void end(LogFailure why) {
-        if (ended.isPresent()) {
-            return;
-        }
-        ended = Optional.of(why);
+    @Override
+    public void onEnd(LogFailure why) {
         environment.memory().remove(state);
-        progress.close();
-        outbox.end(why);
+        growth.ifPresent(Lease::end);
         markerWaits.end(why);
         deciding.forEach(task -> task.refuse(why));
         while (!waiting.isEmpty()) {
             waiting.remove().refuse(why);
         }
-        streams.values().forEach(stream -> stream.end(StatusTranslator.toStatus(why)));
-        streams.clear();
+        members.end(why);
     }
 }

@@ -4,7 +4,6 @@ package io.taffrail.broker.coordinator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.group.CoordinatorState;
-import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.GroupTable;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.PartitionLookup;
@@ -57,11 +56,13 @@ final class GroupCoordinators {
      * Partition that this broker leads.
      *
      * @param lastGrant last grant of a coordinator that failed in the same epoch, or 0
+     * @param lastQueueGrant the same for its queues
      * @param coordinator completes once the log is read
      */
     private record Place(
             PartitionLeader leader,
             long lastGrant,
+            long lastQueueGrant,
             CompletableFuture<GroupCoordinator> coordinator) {
         Optional<GroupCoordinator> running() {
             return coordinator.isDone() && !coordinator.isCompletedExceptionally()
@@ -155,7 +156,7 @@ final class GroupCoordinators {
                                 .thenAccept(this::startSoon);
             }
         }
-        forEachRunning(coordinator -> coordinator.add(new Event.MetadataChanged(newer, false)));
+        forEachRunning(coordinator -> coordinator.follow(newer, false));
     }
 
     private List<PartitionEntry> ledHere(MetadataImage newer) {
@@ -181,11 +182,13 @@ final class GroupCoordinators {
                 && present.running().filter(GroupCoordinator::hasEnded).isEmpty()) {
             return present;
         }
-        long lastGrant =
-                present == null
-                        ? 0
-                        : present.running().map(failed -> failed.state().lastGrant()).orElse(0L);
-        Place place = new Place(leader, lastGrant, new CompletableFuture<>());
+        Optional<GroupCoordinator> failed = Optional.ofNullable(present).flatMap(Place::running);
+        Place place =
+                new Place(
+                        leader,
+                        failed.map(each -> each.state().lastGrant()).orElse(0L),
+                        failed.map(each -> each.queues().lastGrant()).orElse(0L),
+                        new CompletableFuture<>());
         places.put(partition, place);
         new Beginning(place).start();
         return place;
@@ -226,8 +229,10 @@ final class GroupCoordinators {
 
         private void read(long endOffset) {
             try {
-                GroupLog.Content content = GroupLog.read(leader, endOffset);
-                environment.run(() -> begin(content, endOffset));
+                QueueCoordinator.Loader queues = environment.queues().get();
+                GroupLog.Content content = GroupLog.read(leader, endOffset, queues);
+                queues.complete();
+                environment.run(() -> begin(content, queues, endOffset));
             } catch (IOException | RuntimeException e) {
                 if (leader.ended().isEmpty()) {
                     LOG.warn(
@@ -252,7 +257,8 @@ final class GroupCoordinators {
                             TimeUnit.MILLISECONDS);
         }
 
-        private void begin(GroupLog.Content content, long endOffset) {
+        private void begin(
+                GroupLog.Content content, QueueCoordinator.Loader queues, long endOffset) {
             GroupTable table = content.table();
             progress.close();
             CoordinatorState state =
@@ -265,9 +271,14 @@ final class GroupCoordinators {
                                     environment.time().now(),
                                     environment.timeouts())
                             .continuingAfter(place.lastGrant());
+            CoordinatorLoop loop = new CoordinatorLoop(leader, endOffset, environment);
             GroupCoordinator coordinator =
                     new GroupCoordinator(
-                            leader, state, endOffset, content.writtenMs(), environment);
+                            loop,
+                            state,
+                            content.writtenMs(),
+                            queues.begin(loop, place.lastQueueGrant()),
+                            environment);
             coordinator.start();
             toBeConfirmed = true;
             LOG.debug(
@@ -322,7 +333,7 @@ final class GroupCoordinators {
         }
         // Newer than the confirmed one, which may lack topics that groups have read since then.
         MetadataImage newest = environment.cluster().image();
-        forEachRunning(coordinator -> coordinator.add(new Event.MetadataChanged(newest, true)));
+        forEachRunning(coordinator -> coordinator.follow(newest, true));
     }
 
     /**

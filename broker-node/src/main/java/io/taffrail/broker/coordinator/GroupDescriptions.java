@@ -155,7 +155,10 @@ final class GroupDescriptions {
             return GroupState.GROUP_STATE_EMPTY;
         }
         Set<String> topics = new HashSet<>();
-        boolean settled = roster.seeking().isEmpty() && !state.waitsForRoom(groupId);
+        boolean settled =
+                roster.seeking().isEmpty()
+                        && !roster.awaitsSharing()
+                        && !state.waitsForRoom(groupId);
         for (Member member : roster.all()) {
             topics.addAll(member.terms().topics());
             settled &= member.connected() && member.revoked().isEmpty();

@@ -30,7 +30,7 @@ final class GroupLog {
     /**
      * Content of a log.
      *
-     * @param writtenMs time of its last record, or 0 without one
+     * @param writtenMs time of its last record about groups, or 0 without one
      */
     record Content(GroupTable table, long writtenMs) {}
 
@@ -65,7 +65,8 @@ final class GroupLog {
      *
      * @throws IOException if the log cannot be read, or is damaged
      */
-    static Content read(PartitionLeader leader, long endOffset) throws IOException {
+    static Content read(PartitionLeader leader, long endOffset, QueueCoordinator.Loader queues)
+            throws IOException {
         Content content = new Content(GroupTable.EMPTY, 0);
         long offset = leader.logStartOffset();
         while (offset < endOffset) {
@@ -79,14 +80,18 @@ final class GroupLog {
                 if (slice.bytes() == 0) {
                     return content; // the rest was compacted away
                 }
-                content = apply(content, slice.copy(), leader);
+                content = apply(content, slice.copy(), leader, queues);
                 offset = slice.nextOffset();
             }
         }
         return content;
     }
 
-    private static Content apply(Content before, ByteBuffer entries, PartitionLeader leader)
+    private static Content apply(
+            Content before,
+            ByteBuffer entries,
+            PartitionLeader leader,
+            QueueCoordinator.Loader queues)
             throws IOException {
         GroupTable table = before.table();
         long writtenMs = before.writtenMs();
@@ -102,13 +107,15 @@ final class GroupLog {
             RecordCursor records = new RecordCursor(batch.records());
             try {
                 while (records.next()) {
-                    writtenMs =
-                            RecordBatchLayout.baseTimestampMs(entries, at)
-                                    + records.timestampDeltaMs();
-                    Optional<GroupRecord> record =
-                            GroupRecords.read(records.key(), Optional.ofNullable(records.value()));
+                    Optional<ByteBuffer> value = Optional.ofNullable(records.value());
+                    Optional<GroupRecord> record = GroupRecords.read(records.key(), value);
                     if (record.isPresent()) {
                         table = table.apply(record.get());
+                        writtenMs =
+                                RecordBatchLayout.baseTimestampMs(entries, at)
+                                        + records.timestampDeltaMs();
+                    } else {
+                        queues.add(records.key(), value);
                     }
                 }
             } catch (MalformedRecordsException e) {

@@ -9,6 +9,8 @@ import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.PreviousPositions;
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.internal.v1.SetPositions;
 import io.taffrail.api.internal.v1.WriterRequest;
 import io.taffrail.api.internal.v1.WriterResponse;
@@ -18,6 +20,7 @@ import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LeaseGroupResponse;
+import io.taffrail.broker.Subscription;
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
 import io.taffrail.broker.forward.AttendLink;
 import io.taffrail.broker.forward.ForwardOutcome;
@@ -38,7 +41,7 @@ import java.util.function.Supplier;
  * Way from any broker to the coordinators of consumer groups. Creates their topic when a group
  * needs it. Thread-safe.
  */
-final class GroupRouter implements GroupAccess, WriterAccess {
+final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess {
     private static final Duration AT_MOST = Duration.ofSeconds(15);
 
     private final GroupTopic topic;
@@ -284,6 +287,20 @@ final class GroupRouter implements GroupAccess, WriterAccess {
                 .thenApply(AskCoordinatorResponse::getWriter);
     }
 
+    @Override
+    public CompletableFuture<Void> createTopic() {
+        return topic.create();
+    }
+
+    @Override
+    public CompletableFuture<Optional<QueueResponse>> ask(int partition, QueueRequest request) {
+        if (!topic.exists()) {
+            return topic.answerWithout(Optional.empty());
+        }
+        return ask(partition, AskCoordinatorRequest.newBuilder().setQueue(request).build())
+                .thenApply(answer -> Optional.of(answer.getQueue()));
+    }
+
     /**
      * Moves a group, which is created if it does not exist. Completes with its former positions.
      */
@@ -339,14 +356,33 @@ final class GroupRouter implements GroupAccess, WriterAccess {
                                                         answers.answer(coordinator, request));
                             }
                             if (found instanceof PartitionLookup.Elsewhere leader) {
-                                return forwarding
-                                        .askCoordinator(request, AT_MOST, leader)
-                                        .thenCompose(GroupRouter::answer);
+                                return forward(request, leader).thenCompose(GroupRouter::answer);
                             }
                             return CompletableFuture.failedFuture(
                                     StatusTranslator.toException(
                                             ((PartitionLookup.Failed) found).failure()));
                         });
+    }
+
+    /**
+     * Ends a request about queues with its leadership, because workers must find the next
+     * coordinator within their lease (Q3).
+     */
+    private CompletableFuture<ForwardOutcome<AskCoordinatorResponse>> forward(
+            AskCoordinatorRequest request, PartitionLookup.Elsewhere leader) {
+        CompletableFuture<ForwardOutcome<AskCoordinatorResponse>> sent =
+                forwarding.askCoordinator(request, AT_MOST, leader);
+        if (!request.hasQueue()) {
+            return sent;
+        }
+        Subscription watch =
+                forwarding.whenOver(
+                        leader,
+                        why ->
+                                sent.complete(
+                                        new ForwardOutcome.Failed<>(
+                                                StatusTranslator.toStatus(why))));
+        return sent.whenComplete((outcome, thrown) -> watch.close());
     }
 
     private static CompletableFuture<AskCoordinatorResponse> answer(

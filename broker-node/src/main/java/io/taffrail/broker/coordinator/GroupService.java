@@ -47,6 +47,7 @@ public final class GroupService {
      * @param listOffsets finds offsets in partitions, also in those that other brokers lead
      * @param newId returns random ids
      * @param rules rules that the coordinators apply
+     * @param queues returns the reader of the queues in one log
      */
     public record Environment(
             int brokerId,
@@ -63,7 +64,8 @@ public final class GroupService {
             RetentionClock retentionClock,
             Supplier<UUID> newId,
             GroupLimits limits,
-            CoordinatorRules rules) {}
+            CoordinatorRules rules,
+            Supplier<QueueCoordinator.Loader> queues) {}
 
     public GroupService(Environment environment) {
         ClusterView cluster = environment.cluster();
@@ -92,7 +94,8 @@ public final class GroupService {
                                 counts,
                                 memory,
                                 GroupTimeouts.DEFAULT,
-                                environment.rules()));
+                                environment.rules(),
+                                environment.queues()));
         GroupLag lag = new GroupLag(leaders, environment.clock());
         figures = new GroupFigures(coordinators, lag, counts, memory);
         CoordinatorAnswers answers =
@@ -141,6 +144,11 @@ public final class GroupService {
 
     /** Returns the way to the coordinators of writers. */
     public WriterAccess writers() {
+        return router;
+    }
+
+    /** Returns the way to the coordinators of queues. */
+    public QueueAccess queues() {
         return router;
     }
 

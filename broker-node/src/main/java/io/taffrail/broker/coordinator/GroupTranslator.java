@@ -41,19 +41,19 @@ import java.util.TreeSet;
  * Translator between the messages of GroupService and the model of the coordinator. {@link
  * GroupRules} has checked the messages.
  */
-final class GroupTranslator {
+public final class GroupTranslator {
     private static final int USUAL_REJOIN_TIMEOUT_MS = 500;
     private static final int USUAL_RELEASE_TIMEOUT_MS = 60_000;
 
     private GroupTranslator() {}
 
-    static Position toProto(LogPosition position) {
+    public static Position toProto(LogPosition position) {
         Position.Builder proto = Position.newBuilder().setOffset(position.offset());
         position.leaderEpoch().ifPresent(proto::setLeaderEpoch);
         return proto.build();
     }
 
-    static LogPosition toModel(Position position) {
+    public static LogPosition toModel(Position position) {
         return new LogPosition(
                 position.getOffset(),
                 position.hasLeaderEpoch()
@@ -98,7 +98,7 @@ final class GroupTranslator {
     }
 
     /** Returns the value of a field in which an empty text means none. */
-    static Optional<String> unlessEmpty(String text) {
+    public static Optional<String> unlessEmpty(String text) {
         return text.isEmpty() ? Optional.empty() : Optional.of(text);
     }
 

@@ -32,7 +32,7 @@ import java.util.stream.IntStream;
  * Questions to the leaders of partitions, through ListOffsets. Each leader gets its own request, so
  * that one without an answer delays no others. Thread-safe.
  */
-final class LeaderQueries {
+public final class LeaderQueries {
     /** Time after which a leader counts as not answering. */
     private static final Duration AT_MOST = Duration.ofSeconds(2);
 
@@ -57,12 +57,12 @@ final class LeaderQueries {
      *
      * @param query query without the names of topic and partition
      */
-    record Question(PartitionId partition, OffsetQuery query) {
-        static Question earliest(PartitionId partition) {
+    public record Question(PartitionId partition, OffsetQuery query) {
+        public static Question earliest(PartitionId partition) {
             return new Question(partition, EARLIEST);
         }
 
-        static Question latest(PartitionId partition) {
+        public static Question latest(PartitionId partition) {
             return new Question(partition, LATEST);
         }
 
@@ -76,15 +76,27 @@ final class LeaderQueries {
             return new Question(partition, OffsetQuery.newBuilder().setEndOfEpoch(epoch).build());
         }
 
-        /** Asks for the first record at an offset or after it. The leader reads its disk. */
-        static Question record(PartitionId partition, long offset) {
-            return new Question(partition, OffsetQuery.newBuilder().setOffset(offset).build());
+        /**
+         * Asks for the first record at an offset or after it. The leader reads its disk, but never
+         * the object store (S10).
+         */
+        public static Question record(PartitionId partition, long offset) {
+            return new Question(
+                    partition,
+                    OffsetQuery.newBuilder().setOffset(offset).setEstimateRemote(true).build());
+        }
+
+        /** Asks the same as {@link #record}, for the time of its append. */
+        public static Question appendOf(PartitionId partition, long offset) {
+            return new Question(
+                    partition,
+                    record(partition, offset).query.toBuilder().setAppendTime(true).build());
         }
     }
 
     private record Answer(Question question, OffsetResult result) {}
 
-    LeaderQueries(
+    public LeaderQueries(
             ClusterView cluster,
             Function<ListOffsetsRequest, CompletableFuture<ListOffsetsResponse>> listOffsets,
             ScheduledExecutorService timer) {
@@ -98,7 +110,7 @@ final class LeaderQueries {
      * Completes with a result for each question, which has an error if the leader did not answer.
      * Never fails.
      */
-    CompletableFuture<Map<Question, OffsetResult>> ask(List<Question> questions) {
+    public CompletableFuture<Map<Question, OffsetResult>> ask(List<Question> questions) {
         MetadataImage image = cluster.image();
         Map<Question, OffsetResult> results = new ConcurrentHashMap<>();
         ItemsByLeader<Question> byLeader = new ItemsByLeader<>(MAX_QUERIES);
@@ -179,7 +191,7 @@ final class LeaderQueries {
     }
 
     /** Returns queries that see the whole log, also behind open transactions. */
-    LeaderQueries uncommitted() {
+    public LeaderQueries uncommitted() {
         return new LeaderQueries(
                 cluster,
                 request ->

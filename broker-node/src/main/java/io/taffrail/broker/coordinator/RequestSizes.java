@@ -2,11 +2,13 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
+import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.WriterRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.OwnedPartitions;
+import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.broker.group.Message;
 
 /** Estimates of the heap that requests about groups occupy until they are answered, in bytes. */
@@ -37,6 +39,9 @@ final class RequestSizes {
     }
 
     static long of(AskCoordinatorRequest request) {
+        if (request.hasQueue()) {
+            return of(request.getQueue());
+        }
         long bytes =
                 REQUEST
                         + 2L * request.getSerializedSize()
@@ -59,6 +64,21 @@ final class RequestSizes {
                                 + writer.getDecide().getPositionsCount()
                                 + writer.getResolve().getSharesCount());
         return request.hasDescribe() || writer.hasDescribe() ? bytes + DESCRIPTION : bytes;
+    }
+
+    private static long of(QueueRequest request) {
+        if (request.hasPoll()) {
+            return 0;
+        } // the memory of queues counts its worker
+        SettleRequest settle = request.getSettle();
+        return REQUEST
+                + 2L * request.getSerializedSize()
+                + ofItems(
+                        settle.getDoneCount()
+                                + settle.getRetryCount()
+                                + settle.getRejectCount()
+                                + settle.getReleaseCount())
+                + (request.hasDescribe() || request.hasList() ? DESCRIPTION : 0);
     }
 
     static long of(Message message) {

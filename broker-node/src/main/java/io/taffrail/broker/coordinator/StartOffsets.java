@@ -2,13 +2,18 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.api.v1.Position;
+import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.broker.group.GroupStart;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.StartQuery;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.TopicImage;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +23,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /** Finder of the offsets at which groups start, or to which they are reset. Thread-safe. */
-final class StartOffsets {
+public final class StartOffsets {
 
     private final LeaderQueries leaders;
 
@@ -29,7 +34,7 @@ final class StartOffsets {
         record Failed(Status why) implements Found {}
     }
 
-    StartOffsets(LeaderQueries leaders) {
+    public StartOffsets(LeaderQueries leaders) {
         this.leaders = leaders;
     }
 
@@ -48,6 +53,24 @@ final class StartOffsets {
                                                             : Optional.empty()));
                             return found;
                         });
+    }
+
+    /**
+     * Finds a place in all partitions of a topic, in their order. Fails with the error of the first
+     * that is not found.
+     */
+    public CompletableFuture<List<Position>> findAll(TopicImage topic, StartPosition start) {
+        List<Integer> partitions =
+                topic.partitions().stream().map(PartitionEntry::partition).toList();
+        return find(topic.topic().topicId(), partitions, GroupTranslator.toModel(start))
+                .thenApply(found -> found.values().stream().map(StartOffsets::orFail).toList());
+    }
+
+    private static Position orFail(Found found) {
+        if (found instanceof Found.Failed failed) {
+            throw StatusTranslator.toException(failed.why());
+        }
+        return GroupTranslator.toProto(((Found.At) found).position());
     }
 
     /** Finds the same place in several partitions of a topic. Never fails. */

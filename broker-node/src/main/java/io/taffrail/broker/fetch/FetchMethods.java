@@ -5,6 +5,7 @@ import static org.slf4j.event.Level.INFO;
 import static org.slf4j.event.Level.WARN;
 
 import com.google.protobuf.Message;
+import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -156,14 +157,80 @@ public final class FetchMethods {
     private void read(
             ReadRequest request, StreamObserver<ReadResponse> observer, TraceContext trace) {
         try {
-            new ReadCall(
-                            services,
-                            ReadBounds.of(request),
-                            (ServerCallStreamObserver<ReadResponse>) observer,
-                            trace)
-                    .begin();
+            ServerCallStreamObserver<ReadResponse> call =
+                    (ServerCallStreamObserver<ReadResponse>) observer;
+            ReadCall read =
+                    new ReadCall(services, ReadBounds.of(request), new ToClient(call), trace);
+            call.setOnCancelHandler(read::close);
+            call.setOnCloseHandler(read::close);
+            read.begin();
         } catch (RefusedException e) {
             observer.onError(StatusTranslator.toException(e.failure()));
+        }
+    }
+
+    private record ToClient(ServerCallStreamObserver<ReadResponse> call)
+            implements ReadCall.Receiver {
+        @Override
+        public boolean isCancelled() {
+            return call.isCancelled();
+        }
+
+        @Override
+        public void onAnswer(ReadResponse response) {
+            call.onNext(response);
+            call.onCompleted();
+        }
+
+        @Override
+        public void onError(com.google.rpc.Status why) {
+            call.onError(StatusTranslator.toException(why));
+        }
+    }
+
+    /**
+     * Reads for this broker itself, as Read does for clients. Fails with a {@link
+     * io.grpc.StatusRuntimeException}. Cancelling the future ends the read. A follower answers only
+     * with {@code allow_follower}.
+     */
+    public CompletableFuture<ReadResponse> read(ReadRequest request) {
+        CompletableFuture<ReadResponse> answer = new CompletableFuture<>();
+        Context caller = Context.ROOT.attach(); // the thread may be serving a client
+        try {
+            ReadCall read =
+                    new ReadCall(
+                            services,
+                            ReadBounds.of(request),
+                            new ToFuture(answer),
+                            TraceContext.NONE);
+            var unused = answer.whenComplete((response, thrown) -> read.close());
+            if (request.getAllowFollower()) {
+                read.begin();
+            } else {
+                read.beginAtLeader();
+            }
+        } catch (RefusedException e) {
+            answer.completeExceptionally(StatusTranslator.toException(e.failure()));
+        } finally {
+            Context.ROOT.detach(caller);
+        }
+        return answer;
+    }
+
+    private record ToFuture(CompletableFuture<ReadResponse> answer) implements ReadCall.Receiver {
+        @Override
+        public boolean isCancelled() {
+            return answer.isCancelled();
+        }
+
+        @Override
+        public void onAnswer(ReadResponse response) {
+            answer.complete(response);
+        }
+
+        @Override
+        public void onError(com.google.rpc.Status why) {
+            answer.completeExceptionally(StatusTranslator.toException(why));
         }
     }
 

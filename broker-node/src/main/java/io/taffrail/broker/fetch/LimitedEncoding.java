@@ -22,4 +22,11 @@ record LimitedEncoding(ReadableLog.Encoding encoding, int limitBytes)
         slice.close();
         return new ReadOutcome.AboveLimit(slice.bytes());
     }
+
+    @Override
+    public ReadOutcome ofShared(ByteBuffer entries, ReadPlan plan) {
+        return entries.remaining() <= limitBytes
+                ? encoding.ofShared(entries, plan)
+                : new ReadOutcome.AboveLimit(entries.remaining());
+    }
 }

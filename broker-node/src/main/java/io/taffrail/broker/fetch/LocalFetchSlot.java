@@ -44,6 +44,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
     private long nextOffset;
     private int announcedPartitions;
     private boolean reading; // on another thread
+    private boolean downloading; // without a turn and without memory (S10)
     private long readBeganNanos;
     private volatile boolean awaitsDisk;
     private boolean changedMeanwhile; // since that read or the search began
@@ -193,7 +194,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         }
         if (reading) {
             changedMeanwhile = true;
-        } else if (credit.isPositive() && reads.hasVisible(log, nextOffset)) {
+        } else if (!downloading && credit.isPositive() && reads.hasVisible(log, nextOffset)) {
             return read();
         }
         sendProgressIfDue();
@@ -340,11 +341,22 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
             nextOffset = gap.nextOffset();
             return true;
         }
+        if (outcome instanceof ReadOutcome.Downloading download) {
+            downloading = true;
+            parts.stream().whenDone(download.over(), this::downloaded, unused -> {});
+        }
         if (outcome instanceof ReadOutcome.TooLittle) {
             reads.holdBack(this::ready);
         }
         sendProgressIfDue();
         return false;
+    }
+
+    private void downloaded(Optional<LogFailure> failure) {
+        downloading = false;
+        if (!ended) {
+            failure.ifPresentOrElse(why -> fail(log.ended().orElse(why)), this::ready);
+        }
     }
 
     // Sending

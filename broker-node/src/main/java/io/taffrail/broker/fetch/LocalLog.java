@@ -9,6 +9,7 @@ import io.taffrail.broker.fetch.ReadableLog.Search;
 import io.taffrail.broker.replication.Partitions;
 import io.taffrail.broker.replication.ReadableReplica;
 import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
@@ -16,11 +17,14 @@ import io.taffrail.logstore.LogSlice.SliceRevokedException;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.recovery.DamagedRange;
+import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.tier.read.NotLoadedException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -30,10 +34,14 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Log of a replica on this broker, as its readers see it. Thread-safe. */
+/**
+ * Log of a replica on this broker, as its readers see it. Below the local start it asks the tier
+ * (S9). Thread-safe.
+ */
 final class LocalLog implements ReadableLog {
     private static final Logger LOG = LoggerFactory.getLogger(LocalLog.class);
 
@@ -174,7 +182,10 @@ final class LocalLog implements ReadableLog {
 
     @Override
     public OptionalInt epochOf(long offset) {
-        return replica.epochOf(offset);
+        OptionalInt local = replica.epochOf(offset);
+        return local.isPresent()
+                ? local
+                : replica.tier().map(tier -> tier.epochOf(offset)).orElse(local);
     }
 
     @Override
@@ -182,9 +193,19 @@ final class LocalLog implements ReadableLog {
         if (replica.mayLackEntriesOf(epoch)) {
             return Optional.empty();
         }
-        return Optional.of(
-                replica.endOfEpoch(epoch)
-                        .orElseGet(() -> new OffsetAndEpoch(logStartOffset(), epoch)));
+        try {
+            return Optional.of(
+                    knownEndOf(epoch).orElseGet(() -> new OffsetAndEpoch(logStartOffset(), epoch)));
+        } catch (NotLoadedException e) {
+            return Optional.empty();
+        }
+    }
+
+    /** Asks the tier for an epoch that is older than all that the local log remembers. */
+    private Optional<OffsetAndEpoch> knownEndOf(int epoch) throws NotLoadedException {
+        Optional<OffsetAndEpoch> local = replica.endOfEpoch(epoch);
+        Optional<PartitionTier> tier = replica.tier();
+        return local.isEmpty() && tier.isPresent() ? tier.get().endOfEpoch(epoch) : local;
     }
 
     @Override
@@ -192,7 +213,15 @@ final class LocalLog implements ReadableLog {
         if (at.offset() < logStartOffset()) {
             return new Start.Refused(missing(at.offset()));
         }
-        Optional<LogFailure> truncated = truncatedBelow(at);
+        Optional<LogFailure> truncated;
+        try {
+            truncated = truncatedBelow(at);
+        } catch (NotLoadedException e) { // subscribers are notified when the download has ended
+            return replica.tier()
+                    .flatMap(PartitionTier::manifestFailure)
+                    .<Start>map(Start.Refused::new)
+                    .orElseGet(Start.NotYet::new);
+        }
         if (truncated.isPresent()) {
             return replica.mayLackEntriesOf(at.leaderEpoch().getAsInt())
                     ? new Start.NotYet()
@@ -204,12 +233,12 @@ final class LocalLog implements ReadableLog {
     }
 
     /** Returns an error if the log was truncated below the client's offset (KIP-320). */
-    private Optional<LogFailure> truncatedBelow(StartPoint.AtOffset at) {
+    private Optional<LogFailure> truncatedBelow(StartPoint.AtOffset at) throws NotLoadedException {
         if (at.leaderEpoch().isEmpty()) {
             return Optional.empty();
         }
         int epoch = at.leaderEpoch().getAsInt();
-        Optional<OffsetAndEpoch> end = replica.endOfEpoch(epoch);
+        Optional<OffsetAndEpoch> end = knownEndOf(epoch);
         // Without an epoch that old, the log begins after the client's epoch, and the client may
         // still be able to continue from here.
         long endOffset = end.map(OffsetAndEpoch::offset).orElse(replica.logStartOffset());
@@ -317,7 +346,9 @@ final class LocalLog implements ReadableLog {
             LogReadResult result, ReadPlan plan, Visibility visible, Encoding encoding)
             throws IOException {
         if (result instanceof LogReadResult.OutOfRange) {
-            return new ReadOutcome.Failed(missing(plan.fromOffset()));
+            return remoteAt(plan.fromOffset())
+                    .map(remote -> remote.read(plan, visible.endOffset(), encoding))
+                    .orElseGet(() -> new ReadOutcome.Failed(missing(plan.fromOffset())));
         }
         if (result instanceof LogReadResult.Damaged) {
             return new ReadOutcome.Failed(
@@ -335,6 +366,16 @@ final class LocalLog implements ReadableLog {
         return encoding.of(slice, visible.aborted(), plan);
     }
 
+    /** Returns the tier if only it has {@code offset}. */
+    private Optional<RemoteReads> remoteAt(long offset) {
+        return remote().filter(
+                        any -> logStartOffset() <= offset && offset < replica.localStartOffset());
+    }
+
+    private Optional<RemoteReads> remote() {
+        return replica.tier().map(tier -> new RemoteReads(tier, committedOnly));
+    }
+
     private static boolean isTooLittle(ReadPlan plan, Visibility visible, LogSlice slice) {
         return slice.bytes() < plan.minBytes()
                 && slice.nextOffset() < plan.endOffset()
@@ -345,36 +386,97 @@ final class LocalLog implements ReadableLog {
 
     @Override
     public CompletableFuture<Search> findByTime(long timestampMs, Executor disk) {
-        return find(visible -> replica.offsetOfTime(timestampMs, visible), disk);
+        return find(visible -> firstWithTime(timestampMs, visible), disk);
     }
 
     @Override
     public CompletableFuture<Search> findHighestTime(Executor disk) {
-        return find(replica::offsetOfHighestTime, disk);
+        return find(this::highestTime, disk);
+    }
+
+    /**
+     * Searches again if the local start has moved, because records may have passed both searches.
+     */
+    private Optional<TimedOffset> firstWithTime(long timestampMs, Visibility visible)
+            throws IOException {
+        while (true) {
+            long localStart = replica.localStartOffset();
+            long start = logStartOffset();
+            Optional<RemoteReads> remote = remoteAt(start);
+            Optional<TimedOffset> found =
+                    remote.isPresent()
+                            ? remote.get()
+                                    .search(start, config())
+                                    .first(timestampMs, Math.min(localStart, visible.endOffset()))
+                            : Optional.empty();
+            if (found.isPresent()) {
+                return found;
+            }
+            found = replica.offsetOfTime(timestampMs, visible);
+            if (replica.tier().isEmpty() || replica.localStartOffset() == localStart) {
+                return found;
+            }
+        }
+    }
+
+    /** Asks the tier last, because it then has all that the local log has deleted meanwhile. */
+    private Optional<TimedOffset> highestTime(Visibility visible) throws IOException {
+        Optional<TimedOffset> local = replica.offsetOfHighestTime(visible);
+        long start = logStartOffset();
+        Optional<RemoteReads> remote = remoteAt(start);
+        return remote.isEmpty()
+                ? local
+                : remote.get()
+                        .search(start, config())
+                        .highest(local.map(TimedOffset::timestampMs).orElse(Long.MIN_VALUE))
+                        .or(() -> local);
+    }
+
+    @Override
+    public CompletableFuture<Search> estimateByOffset(
+            long offset, TimestampType time, Executor disk) {
+        return find(
+                visible -> {
+                    long from = Math.max(offset, logStartOffset());
+                    Optional<RemoteReads> remote =
+                            remoteAt(from).filter(any -> from < visible.endOffset());
+                    return remote.isPresent()
+                            ? Optional.of(remote.get().estimate(from))
+                            : recordFrom(from, time, visible);
+                },
+                disk);
     }
 
     @Override
     public CompletableFuture<Search> findByOffset(long offset, Executor disk) {
-        return find(visible -> recordFrom(offset, visible), disk);
+        return find(visible -> recordFrom(offset, config().timestampType(), visible), disk);
     }
 
     @Override
     public CompletableFuture<Start> findLastRecords(long count, long endOffset, Executor disk) {
-        return CompletableFuture.supplyAsync(
-                () ->
-                        visibility()
-                                .map(visible -> lastRecords(count, endOffset, visible))
-                                .orElseGet(Start.NotYet::new),
-                disk);
+        return lookUp(() -> lastRecords(count, endOffset), Start.Refused::new, disk);
     }
 
-    private Start lastRecords(long count, long endOffset, Visibility visible) {
+    /** Runs a look-up, which waits for the object store without a thread. */
+    private <T> CompletableFuture<T> lookUp(
+            RemoteReads.Attempt<T> attempt, Function<LogFailure, T> failed, Executor disk) {
+        return RemoteReads.repeating(replica::tier, attempt, failed, disk);
+    }
+
+    private Start lastRecords(long count, long endOffset) throws NotLoadedException {
+        Optional<Visibility> known = visibility();
+        if (known.isEmpty()) {
+            return new Start.NotYet();
+        }
+        Visibility visible = known.get();
         long end = Math.min(endOffset, visible.endOffset());
         try {
             return new Start.At(
                     repeating(
                             visible,
                             view -> lastRecordsIn(view).find(logStartOffset(), end, count)));
+        } catch (NotLoadedException e) {
+            throw e;
         } catch (IOException e) {
             return new Start.Refused(forClient(Failures.unreadable(partition(), end, e)));
         }
@@ -386,6 +488,15 @@ final class LocalLog implements ReadableLog {
 
     /** Fails at damage only if the next leader can count, so that the last copy stays readable. */
     private Optional<ByteBuffer> entriesFrom(long offset, Visibility visible) throws IOException {
+        long localStart = replica.localStartOffset();
+        Optional<RemoteReads> remote = remoteAt(offset);
+        if (remote.isPresent()) {
+            Optional<ByteBuffer> entries =
+                    remote.get().entriesFrom(offset, localStart, COUNTED_BYTES_AT_ONCE);
+            return entries.isPresent()
+                    ? entries
+                    : entriesFrom(Math.max(offset, localStart), visible);
+        }
         LogReadResult result =
                 replica.readVerified(offset, visible.endOffset(), COUNTED_BYTES_AT_ONCE);
         if (result instanceof LogReadResult.Damaged damaged && replica.yieldsToSoundReplica()) {
@@ -410,10 +521,10 @@ final class LocalLog implements ReadableLog {
     }
 
     private CompletableFuture<Search> find(Query<Optional<TimedOffset>> query, Executor disk) {
-        return CompletableFuture.supplyAsync(() -> search(query), disk);
+        return lookUp(() -> search(query), Search.Failed::new, disk);
     }
 
-    private Search search(Query<Optional<TimedOffset>> query) {
+    private Search search(Query<Optional<TimedOffset>> query) throws NotLoadedException {
         Optional<Visibility> visible = visibility();
         if (visible.isEmpty()) {
             return new Search.NotYet();
@@ -423,6 +534,8 @@ final class LocalLog implements ReadableLog {
             return found.isPresent()
                     ? new Search.Found(found.get())
                     : new Search.None(visible.get().endOffset());
+        } catch (NotLoadedException e) {
+            throw e;
         } catch (IOException e) {
             return new Search.Failed(
                     forClient(Failures.unreadable(partition(), logStartOffset(), e)));
@@ -434,9 +547,29 @@ final class LocalLog implements ReadableLog {
      *
      * @throws IOException if the log cannot be read, or is damaged
      */
-    private Optional<TimedOffset> recordFrom(long offset, Visibility visible) throws IOException {
+    private Optional<TimedOffset> recordFrom(long offset, TimestampType time, Visibility visible)
+            throws IOException {
         long from = Math.max(offset, replica.logStartOffset());
         while (from < visible.endOffset()) {
+            long localStart = replica.localStartOffset();
+            Optional<RemoteReads> remote = remoteAt(from);
+            if (remote.isPresent()) {
+                Optional<ByteBuffer> entry =
+                        remote.get()
+                                .entriesFrom(from, Math.min(localStart, visible.endOffset()), 0);
+                Optional<TimedOffset> found =
+                        entry.isPresent()
+                                ? RecordTime.from(this, entry.get(), from, time)
+                                : Optional.empty();
+                if (found.isPresent()) {
+                    return found;
+                }
+                from =
+                        entry.isPresent()
+                                ? RecordBatchLayout.endOffset(entry.get(), 0)
+                                : Math.max(from, localStart);
+                continue;
+            }
             LogReadResult result = replica.readVerified(from, visible.endOffset(), 1); // one batch
             if (result instanceof LogReadResult.Damaged damaged) {
                 throw failure(damaged);
@@ -452,7 +585,7 @@ final class LocalLog implements ReadableLog {
                 Optional<TimedOffset> found =
                         visible.aborted().contains(entry, 0)
                                 ? Optional.empty()
-                                : RecordTime.from(this, entry, from);
+                                : RecordTime.from(this, entry, from, time);
                 if (found.isPresent()) {
                     return found;
                 }

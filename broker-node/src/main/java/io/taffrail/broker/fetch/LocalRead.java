@@ -171,6 +171,9 @@ final class LocalRead {
     private void take(ReadOutcome outcome) {
         if (outcome instanceof ReadOutcome.Failed failed && response.getRecordsCount() == 0) {
             fail(failed.failure());
+        } else if (outcome instanceof ReadOutcome.Downloading download
+                && response.getRecordsCount() == 0) {
+            whenDone(download.over(), failure -> failure.ifPresentOrElse(this::fail, this::gather));
         } else if (outcome instanceof ReadOutcome.Gap gap) {
             nextOffset = gap.nextOffset();
             gather();

@@ -43,6 +43,11 @@ final class LogReads {
             }
 
             @Override
+            public ReadOutcome ofShared(ByteBuffer entries, ReadPlan plan) {
+                return of(HEAP.copyOf(entries).nioBuffer(), AbortedRanges.NONE, plan);
+            }
+
+            @Override
             public ReadOutcome of(LogSlice slice, AbortedRanges aborted, ReadPlan plan)
                     throws IOException {
                 ByteBuf entries = HEAP.take(slice);
@@ -70,6 +75,12 @@ final class LogReads {
             }
 
             @Override
+            public ReadOutcome ofShared(ByteBuffer entries, ReadPlan plan) {
+                return copied(
+                        plan, AbortedRanges.NONE, accepted, reencodes, source.copyOf(entries));
+            }
+
+            @Override
             public ReadOutcome of(LogSlice slice, AbortedRanges aborted, ReadPlan plan)
                     throws IOException {
                 Optional<ReadOutcome> lent =
@@ -78,7 +89,7 @@ final class LogReads {
                                 : Optional.empty();
                 return lent.isPresent()
                         ? lent.get()
-                        : copied(plan, aborted, accepted, reencodes, slice);
+                        : copied(plan, aborted, accepted, reencodes, source.take(slice));
             }
         };
     }
@@ -107,14 +118,12 @@ final class LogReads {
     }
 
     @SuppressWarnings("ReferenceEquality") // the outcome has this buffer, or a copy of a part
-    private ReadOutcome copied(
+    private static ReadOutcome copied(
             ReadPlan plan,
             AbortedRanges aborted,
             Set<Compression> accepted,
             boolean reencodes,
-            LogSlice slice)
-            throws IOException {
-        ByteBuf entries = source.take(slice);
+            ByteBuf entries) {
         boolean handedOver = false;
         try {
             ReadOutcome outcome = outcome(plan, aborted, accepted, reencodes, entries);

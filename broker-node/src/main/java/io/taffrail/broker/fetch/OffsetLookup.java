@@ -9,6 +9,7 @@ import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.RecordsBefore;
 import io.taffrail.broker.fetch.ReadableLog.Search;
 import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.RefusedException;
@@ -128,8 +129,13 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
         if (asked.hasHighestTimestamp()) {
             return log.findHighestTime(disk);
         }
-        return asked.hasTimestampMs()
-                ? log.findByTime(asked.getTimestampMs(), disk)
+        if (asked.hasTimestampMs()) {
+            return log.findByTime(asked.getTimestampMs(), disk);
+        }
+        TimestampType time =
+                asked.getAppendTime() ? TimestampType.APPEND : log.config().timestampType();
+        return asked.getEstimateRemote()
+                ? log.estimateByOffset(asked.getOffset(), time, disk)
                 : log.findByOffset(asked.getOffset(), disk);
     }
 

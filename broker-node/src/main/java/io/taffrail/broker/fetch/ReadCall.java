@@ -4,7 +4,6 @@ package io.taffrail.broker.fetch;
 import com.google.rpc.Status;
 import io.grpc.Context;
 import io.grpc.Deadline;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.FetchResponse;
@@ -35,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Read call of a client. Chooses the replica (P29), and answers once. Its tasks run on the readers,
- * one at a time.
+ * Read of a client, or of this broker. Chooses the replica (P29), and answers once. Its tasks run
+ * on the readers, one at a time.
  */
 final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(ReadCall.class);
@@ -56,9 +55,18 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
      */
     private static final Duration AT_NEIGHBOUR = Duration.ofSeconds(1);
 
+    /** Receiver of the one answer. */
+    interface Receiver {
+        boolean isCancelled();
+
+        void onAnswer(ReadResponse response);
+
+        void onError(Status why);
+    }
+
     private final FetchServices services;
     private final ReadBounds bounds;
-    private final ServerCallStreamObserver<ReadResponse> observer;
+    private final Receiver receiver;
     private final TraceContext trace;
     private final long beganNanos;
     private final StreamThread turns;
@@ -72,17 +80,14 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private Optional<FollowerRead> atFollower = Optional.empty();
     private CompletableFuture<?> elsewhere = new CompletableFuture<>();
     private Duration maxWait = Duration.ZERO;
+    private boolean isForLeader;
     private boolean over;
     private Optional<ByteBudget.Charge> charge = Optional.empty();
 
-    ReadCall(
-            FetchServices services,
-            ReadBounds bounds,
-            ServerCallStreamObserver<ReadResponse> observer,
-            TraceContext trace) {
+    ReadCall(FetchServices services, ReadBounds bounds, Receiver receiver, TraceContext trace) {
         this.services = services;
         this.bounds = bounds;
-        this.observer = observer;
+        this.receiver = receiver;
         this.trace = trace;
         this.start =
                 bounds.asked().getStart().getAtCase() == StartPosition.AtCase.AT_NOT_SET
@@ -100,10 +105,15 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     /** Starts the call, on the thread that gRPC uses for it. */
     void begin() {
         maxWait = withinDeadline(bounds.maxWait());
-        observer.setOnCancelHandler(() -> turns.execute(this::closed));
-        observer.setOnCloseHandler(() -> turns.execute(this::closed));
+
         var unused =
                 services.environment().partitions().find(bounds.query()).thenAccept(this::onLookup);
+    }
+
+    /** Does the same as {@link #begin}, but lets no follower answer. */
+    void beginAtLeader() {
+        isForLeader = true;
+        begin();
     }
 
     private void onLookup(PartitionLookup lookup) {
@@ -131,6 +141,13 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
         return wait.toMillis() > leftMs ? Duration.ofMillis(leftMs) : wait;
     }
 
+    /**
+     * Frees what the call holds, after its answer was sent or it was cancelled. From any thread.
+     */
+    void close() {
+        turns.execute(this::closed);
+    }
+
     private void closed() {
         release();
         atFollower.ifPresent(FollowerRead::close);
@@ -148,7 +165,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     public void later(Runnable task) {
         turns.execute(
                 () -> {
-                    if (over || observer.isCancelled()) {
+                    if (over || receiver.isCancelled()) {
                         return;
                     }
                     try {
@@ -163,7 +180,9 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
 
     private void route(Elsewhere there) {
         leader = Optional.of(there);
-        if ((bounds.mayForward() || bounds.asked().getAllowFollower())
+        if (isForLeader) {
+            readAtLeader(there);
+        } else if ((bounds.mayForward() || bounds.asked().getAllowFollower())
                 && ownLog(there, there.leaderEpoch()).isPresent()) {
             findStart(there);
         } else if (bounds.mayForward()) {
@@ -355,8 +374,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     }
 
     private void answer(ReadResponse response) {
-        observer.onNext(response);
-        observer.onCompleted();
+        receiver.onAnswer(response);
     }
 
     private void fail(Throwable thrown) {
@@ -369,6 +387,6 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
 
     private void fail(Status why) {
         release();
-        observer.onError(StatusTranslator.toException(why));
+        receiver.onError(why);
     }
 }

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 
 /** Outcome of one read of the log. */
 sealed interface ReadOutcome {
@@ -42,6 +43,13 @@ sealed interface ReadOutcome {
 
     /** The client cannot decompress the next entry, and this read may not encode it again. */
     record NotAccepted() implements ReadOutcome {}
+
+    /**
+     * The entries are being downloaded from the object store.
+     *
+     * @param over completes when the caller may read again, or with the error of this read
+     */
+    record Downloading(CompletableFuture<Optional<LogFailure>> over) implements ReadOutcome {}
 
     /** There is no record before {@code nextOffset}. */
     record Gap(long nextOffset) implements ReadOutcome {}

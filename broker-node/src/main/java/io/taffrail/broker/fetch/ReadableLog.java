@@ -9,6 +9,7 @@ import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.TimedOffset;
+import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
@@ -121,7 +122,8 @@ interface ReadableLog {
 
     /**
      * Reads visible entries, and encodes them on the thread that has read them. The caller must
-     * send or discard the outcome.
+     * send or discard the outcome. If they must be downloaded first, the outcome says when to read
+     * again (S10).
      */
     CompletableFuture<ReadOutcome> read(ReadPlan plan, Encoding encoding, Executor disk);
 
@@ -132,6 +134,11 @@ interface ReadableLog {
     interface Encoding {
         /** Encodes entries that are in memory. The outcome may refer to the buffer. */
         ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan);
+
+        /**
+         * Encodes visible entries in memory that others share. The outcome does not refer to it.
+         */
+        ReadOutcome ofShared(ByteBuffer entries, ReadPlan plan);
 
         /**
          * Encodes entries of a file. Closes the slice, or leaves that to the outcome. May block.
@@ -149,6 +156,13 @@ interface ReadableLog {
 
     /** Finds the first visible record at {@code offset} or a later one. */
     CompletableFuture<Search> findByOffset(long offset, Executor disk);
+
+    /**
+     * Finds a record as {@link #findByOffset} does, but only estimates one in the object store.
+     *
+     * @param time kind of time that the result has
+     */
+    CompletableFuture<Search> estimateByOffset(long offset, TimestampType time, Executor disk);
 
     /** Finds the start of the last {@code count} visible records before {@code endOffset}. */
     CompletableFuture<Start> findLastRecords(long count, long endOffset, Executor disk);

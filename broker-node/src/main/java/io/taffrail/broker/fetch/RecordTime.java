@@ -19,12 +19,12 @@ final class RecordTime {
      *
      * @throws IOException if the entry is damaged
      */
-    static Optional<TimedOffset> from(ReadableLog log, ByteBuffer entry, long offset)
-            throws IOException {
+    static Optional<TimedOffset> from(
+            ReadableLog log, ByteBuffer entry, long offset, TimestampType time) throws IOException {
         StoredBatch batch =
                 StoredBatch.open(entry, 0, log.partition())
                         .orElseThrow(() -> new IOException("the batch is damaged"));
-        boolean appendTime = log.config().timestampType() == TimestampType.APPEND;
+        boolean appendTime = time == TimestampType.APPEND;
         RecordCursor records = new RecordCursor(batch.records());
         try {
             while (records.next()) {

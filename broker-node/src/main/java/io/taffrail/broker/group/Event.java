@@ -10,6 +10,24 @@ import java.util.Optional;
 
 /** Input of the coordinator: a message, the end of a stream, a request, or passing time. */
 public sealed interface Event {
+    /** Returns the group that this event would create or delete, if there is one. */
+    default Optional<String> namedGroup() {
+        if (this instanceof Opened opened) {
+            return Optional.of(opened.groupId());
+        } else if (this instanceof Commit commit) {
+            return Optional.of(commit.groupId());
+        } else if (this instanceof Lease lease) {
+            return Optional.of(lease.groupId());
+        } else if (this instanceof Reset reset) {
+            return Optional.of(reset.groupId());
+        } else if (this instanceof Delete delete) {
+            return Optional.of(delete.groupId());
+        }
+        return this instanceof OpenWriter open
+                ? Optional.of(open.terms().groupId())
+                : Optional.empty();
+    }
+
     /**
      * A member opened a stream.
      *

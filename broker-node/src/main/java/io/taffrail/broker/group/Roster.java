@@ -109,6 +109,11 @@ public record Roster(
         return new Roster(members, bytes, seeking, seekMs, Share.NO, nextMs);
     }
 
+    /** Returns whether a change of members still waits for its assignment (G14). */
+    public boolean awaitsSharing() {
+        return share != Share.NO;
+    }
+
     boolean isToBeShared(long nowMs) {
         return share == Share.NOW || (share == Share.SOON && nowMs >= shareMs);
     }

@@ -14,6 +14,9 @@ import io.netty.util.internal.PlatformDependent;
  * @param directBytes maximum size of the direct memory
  */
 public record MemoryPlan(long heapBytes, long directBytes) {
+    /** Minimum size of the cache of tiered storage: a few chunks. */
+    public static final long MIN_TIER_CACHE_BYTES = 4 << 20;
+
     /** Maximum size of the headers of a call that waits for the check of its token. */
     static final int WAITING_TOKEN_BYTES = 16 << 10;
 
@@ -41,6 +44,16 @@ public record MemoryPlan(long heapBytes, long directBytes) {
     /** Returns the default heap for consumer groups. */
     public long groupBytes() {
         return heapBytes / 8;
+    }
+
+    /** Returns the default heap for work queues. */
+    public long queueBytes() {
+        return heapBytes / 8;
+    }
+
+    /** Returns the default heap for records that were read from the store of tiered topics. */
+    public long tierCacheBytes() {
+        return Math.max(MIN_TIER_CACHE_BYTES, heapBytes / 16);
     }
 
     /**

@@ -5,6 +5,7 @@ import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBufAllocator;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.coordinator.GroupFigures;
+import io.taffrail.broker.queue.QueueReports;
 import io.taffrail.broker.replication.Replicas;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.DataDirectoryException;
@@ -77,6 +78,7 @@ public final class Broker implements AutoCloseable {
         metrics.watch(held.replicas().counts());
         metrics.watch(membership.disk());
         metrics.watch(held.journal());
+        metrics.watch(held.tiers());
         metrics.watch(held.producers());
         metrics.watch(
                 new TransactionMetrics(held.replicas()::leadersInTransactions, setting.clock()));
@@ -112,6 +114,10 @@ public final class Broker implements AutoCloseable {
     /** Returns the figures of the consumer groups that this broker coordinates. */
     GroupFigures groupFigures() {
         return services.groupFigures();
+    }
+
+    QueueReports queueReports() {
+        return services.queueReports();
     }
 
     /** Returns the allocator that the API server must use for the buffers of connections. */
@@ -204,6 +210,7 @@ public final class Broker implements AutoCloseable {
 
     /** Closes all logs, and writes the mark of a clean stop if that succeeded (P3). Never fails. */
     public CompletableFuture<Void> closeLogs() {
+        held.tiers().close();
         held.upkeep().close();
         held.scrubber().close();
         held.fetchers().close();
@@ -246,6 +253,7 @@ public final class Broker implements AutoCloseable {
     @Override
     public void close() {
         membership.readiness().onStopping();
+        held.tiers().close();
         held.upkeep().close();
         held.scrubber().close();
         membership.close();

@@ -10,6 +10,7 @@ import io.taffrail.broker.admin.NodeFacts;
 import io.taffrail.broker.admin.ProgressMethod;
 import io.taffrail.broker.admin.ProgressReports;
 import io.taffrail.broker.admin.StorageMethod;
+import io.taffrail.broker.admin.TierAccess;
 import io.taffrail.broker.admin.WatchTopicsMethod;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.TracesConfig;
@@ -26,6 +27,8 @@ import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ControllerClient;
 import io.taffrail.broker.produce.ProduceMethods;
 import io.taffrail.broker.produce.ProduceServices;
+import io.taffrail.broker.queue.QueueReports;
+import io.taffrail.broker.queue.QueueService;
 import io.taffrail.broker.replication.ReplicationFinder;
 import io.taffrail.broker.replication.stream.FeedEnvironment;
 import io.taffrail.broker.replication.stream.ReplicaFeeds;
@@ -48,6 +51,8 @@ final class BrokerServices implements AutoCloseable {
     private final RequestTraces traces;
     private final ProduceMethods produce;
     private final FetchMethods fetch;
+    private final Reachability reachability;
+    private final QueueService queues;
     private final GroupService groups;
     private final List<ServerServiceDefinition> definitions;
 
@@ -77,6 +82,10 @@ final class BrokerServices implements AutoCloseable {
         fetch = fetch();
         metrics.watch(fetch.zeroCopy());
         metrics.watch(links.forwarding());
+        reachability =
+                new Reachability(
+                        setting.brokerId(), links.cluster(), links.peers(), setting.clock());
+        queues = queues();
         groups = groups();
         groups.start();
         ProgressMethod progress =
@@ -85,14 +94,51 @@ final class BrokerServices implements AutoCloseable {
         definitions.add(
                 MethodDefinitions.service(LogServiceGrpc.getServiceDescriptor(), logMethods()));
         StorageMethod storage =
-                new StorageMethod(setting.brokerId(), held.journal()::status, held.replicas());
+                new StorageMethod(
+                        setting.brokerId(),
+                        held.journal()::status,
+                        held.replicas(),
+                        held.tiers().health(),
+                        queues.reports()::notices,
+                        held.store(),
+                        setting.threads().downloaders());
         definitions.add(admin(progress, disk, storage).service());
         definitions.add(storage.service());
         definitions.addAll(transactions().definitions());
+        definitions.add(queues.definition(groups.queues()));
         definitions.add(feeds().service());
         definitions.add(progress.service());
         definitions.add(
                 new PeerMethods(setting.brokerId(), links.cluster(), links.peers()).service());
+    }
+
+    private QueueService queues() {
+        NodeConfig config = setting.config();
+        return new QueueService(
+                new QueueService.Environment(
+                        links.cluster(),
+                        controller,
+                        fetch,
+                        produce.own(),
+                        reachability,
+                        config.topics().defaults(),
+                        setting.threads().workers(),
+                        setting.threads().timer(),
+                        setting.clock(),
+                        setting.environment().machine()::newId,
+                        facts().largestBatchBytes(),
+                        config.limits().queueBytes()));
+    }
+
+    private NodeFacts facts() {
+        NodeConfig config = setting.config();
+        return new NodeFacts(
+                setting.brokerId(),
+                links.controllers()::ids,
+                config.topics().defaults(),
+                config.limits().api().maxRequestBytes(),
+                config.security(),
+                config.settings());
     }
 
     private GroupService groups() {
@@ -113,13 +159,12 @@ final class BrokerServices implements AutoCloseable {
                         held.retentionClock(),
                         setting.environment().machine()::newId,
                         setting.config().limits().groups(),
-                        setting.environment().groups()));
+                        setting.environment().groups(),
+                        queues::newLoader));
     }
 
     private ServerMethodDefinition<?, ?> consume() {
-        Reachability reachability =
-                new Reachability(
-                        setting.brokerId(), links.cluster(), links.peers(), setting.clock());
+
         reachability.start();
         return ConsumeMethod.definition(
                 new ConsumeEnvironment(
@@ -132,7 +177,6 @@ final class BrokerServices implements AutoCloseable {
                         setting.clock()));
     }
 
-    /** Starts the export of traces, if it is configured. */
     private TransactionService transactions() {
         TransactionService service =
                 new TransactionService(
@@ -149,6 +193,7 @@ final class BrokerServices implements AutoCloseable {
         return service;
     }
 
+    /** Starts the export of traces, if it is configured. */
     private RequestTraces traces() {
         TracesConfig config = setting.config().traces();
         if (config.endpoint().isEmpty()) {
@@ -208,7 +253,6 @@ final class BrokerServices implements AutoCloseable {
 
     private AdminMethods admin(
             ProgressMethod progress, DataDirectoryWatch disk, StorageMethod storage) {
-        NodeConfig config = setting.config();
         return new AdminMethods(
                 links.cluster(),
                 controller,
@@ -217,13 +261,14 @@ final class BrokerServices implements AutoCloseable {
                 new ProgressReports(setting.brokerId(), links.cluster(), progress, links.peers()),
                 disk,
                 storage.reports(links.forwarding()),
-                new NodeFacts(
-                        setting.brokerId(),
-                        links.controllers()::ids,
-                        config.topics().defaults(),
-                        config.limits().api().maxRequestBytes(),
-                        config.security(),
-                        config.settings()),
+                new TierAccess(
+                        held.store(),
+                        setting.threads().downloaders(),
+                        setting.threads().timer(),
+                        setting.clock(),
+                        setting.environment().machine()::newId,
+                        storage.probes(links.forwarding())),
+                facts(),
                 setting.threads().timer());
     }
 
@@ -251,6 +296,10 @@ final class BrokerServices implements AutoCloseable {
     /** Returns the figures of consumer groups. */
     GroupFigures groupFigures() {
         return groups.figures();
+    }
+
+    QueueReports queueReports() {
+        return queues.reports();
     }
 
     List<ServerServiceDefinition> definitions() {

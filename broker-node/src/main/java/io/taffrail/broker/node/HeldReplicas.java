@@ -5,6 +5,7 @@ import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.StorageConfig;
 import io.taffrail.broker.lifecycle.FaultReporter;
 import io.taffrail.broker.lifecycle.ProposalSender;
+import io.taffrail.broker.metadata.ControllerClient;
 import io.taffrail.broker.replication.FlushObserver;
 import io.taffrail.broker.replication.PartitionFinder;
 import io.taffrail.broker.replication.ReplicaEnvironment;
@@ -21,12 +22,15 @@ import io.taffrail.broker.replication.stream.LeaderChannels;
 import io.taffrail.broker.replication.stream.ReplicaFetchers;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.stream.HandOvers;
+import io.taffrail.broker.tier.BrokerTiers;
+import io.taffrail.broker.tier.TierEnvironment;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.tier.store.ObjectStore;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Random;
@@ -45,6 +49,8 @@ import java.util.function.LongSupplier;
  * @param upkeep runs retention and compaction, and expires requests
  * @param scrubber verifies the logs in the background
  * @param retentionClock clock for everything that expires after days
+ * @param store object store, as it is configured
+ * @param tiers copies the segments of tiered topics there, and reads them back
  */
 record HeldReplicas(
         DiskReserve reserve,
@@ -57,7 +63,9 @@ record HeldReplicas(
         PartitionFinder finder,
         ReplicaUpkeep upkeep,
         Scrubber scrubber,
-        RetentionClock retentionClock) {
+        RetentionClock retentionClock,
+        ObjectStore store,
+        BrokerTiers tiers) {
     /** The journal takes at most one of so many parts of the disk. */
     private static final int DISK_PARTS = 16;
 
@@ -100,6 +108,9 @@ record HeldReplicas(
                         () -> links.cluster().image().featureLevel());
         CatchUpThrottle throttle = new CatchUpThrottle(setting.clock(), CatchUpThrottle.UNLIMITED);
         ReplicaFetchers fetchers = fetchers(setting, links, brokerEpoch, throttle);
+        RetentionClock retentionClock = new RetentionClock(setting.clock());
+        ObjectStore store = setting.environment().stores().apply(config.tier().store());
+        BrokerTiers tiers = new BrokerTiers(tierEnvironment(setting, links, retentionClock), store);
         Replicas replicas =
                 new Replicas(
                         new ReplicaEnvironment(
@@ -116,7 +127,8 @@ record HeldReplicas(
                                         setting.brokerId(), brokerEpoch, links.controllers()),
                                 fetchers,
                                 flushes,
-                                config.limits().memory()),
+                                config.limits().memory(),
+                                tiers::open),
                         new ReplicaLogs(
                                 setting.environment().files(),
                                 setting.clock(),
@@ -127,7 +139,7 @@ record HeldReplicas(
                                 setting.directory(),
                                 config.limits().memory()),
                         config.topics().defaults());
-        RetentionClock retentionClock = new RetentionClock(setting.clock());
+
         return new HeldReplicas(
                 reserve,
                 producers,
@@ -149,6 +161,30 @@ record HeldReplicas(
                         setting.clock(),
                         setting.threads().timer(),
                         setting.threads().blocking()),
+                retentionClock,
+                store,
+                tiers);
+    }
+
+    private static TierEnvironment tierEnvironment(
+            BrokerSetting setting, ClusterLinks links, RetentionClock retentionClock) {
+        NodeConfig config = setting.config();
+        NodeExecutors threads = setting.threads();
+        return new TierEnvironment(
+                setting.brokerId(),
+                links.cluster(),
+                new ControllerClient(
+                        links.controllers(), links.cluster(), setting.clock(), threads.timer()),
+                config.topics().defaults(),
+                setting.environment().rules().tiers(),
+                config.storage().retentionInterval(),
+                config.tier().sweepInterval(),
+                config.tier().cacheBytes(),
+                threads.uploaders(),
+                threads.downloaders(),
+                threads.blocking(),
+                threads.timer(),
+                setting.clock(),
                 retentionClock);
     }
 

@@ -202,6 +202,7 @@ final class Membership {
                                 .formatted(FeatureLevel.KAFKA_ENDPOINTS, image.featureLevel()));
             }
             held.reachLevelOf(image, setting);
+            held.tiers().follow(image);
             throttle(image);
             opened = opened || mayOpen(image);
             if (opened) {
@@ -229,6 +230,7 @@ final class Membership {
                 return;
             }
             held.reachLevelOf(image, setting);
+            held.tiers().follow(image);
             throttle(image);
             replicas.applyChanges(image, changes);
         }

@@ -209,6 +209,10 @@ public final class Node implements AutoCloseable {
                 each ->
                         registry.getPrometheusRegistry()
                                 .register(new GroupMetrics(each.groupFigures())));
+        broker.ifPresent(
+                each ->
+                        registry.getPrometheusRegistry()
+                                .register(new QueueMetrics(each.queueReports())));
         metrics.watch(this::isReady);
         metrics.watchFeatureLevel(this::image);
         metrics.show(config.replication().limits());

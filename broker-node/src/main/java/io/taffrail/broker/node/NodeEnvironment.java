@@ -11,6 +11,9 @@ import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreSettings;
+import java.util.function.Function;
 
 /**
  * Environment of a node, which simulations replace.
@@ -22,6 +25,7 @@ import io.taffrail.model.Clock;
  * @param rules rules that leaders and followers apply
  * @param images decides which metadata images a broker accepts
  * @param groups rules that coordinators of consumer groups apply
+ * @param stores opens the object store
  */
 public record NodeEnvironment(
         FileSystem files,
@@ -31,7 +35,8 @@ public record NodeEnvironment(
         ServingPath servingPath,
         ReplicaRules rules,
         ImageRule images,
-        CoordinatorRules groups) {
+        CoordinatorRules groups,
+        Function<StoreSettings, ObjectStore> stores) {
     /** Environment of a real node on this machine. */
     public static final NodeEnvironment LOCAL =
             new NodeEnvironment(
@@ -48,11 +53,12 @@ public record NodeEnvironment(
                 ServingPath.INJECTED,
                 ReplicaRules.PROTOCOL,
                 ImageRule.PROTOCOL,
-                CoordinatorRules.PROTOCOL);
+                CoordinatorRules.PROTOCOL,
+                settings -> settings.open(files));
     }
 
     NodeEnvironment withConnections(ChannelFactory other) {
         return new NodeEnvironment(
-                files, machine, clock, other, servingPath, rules, images, groups);
+                files, machine, clock, other, servingPath, rules, images, groups, stores);
     }
 }

@@ -20,6 +20,8 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param appenders appends of leaders and followers, and reads of what was just appended
  * @param readers reads of data that is not in memory, and decoding for consumers
  * @param blocking other tasks that wait for the disk: opening and closing logs, deleting records
+ * @param uploaders uploads and deletions in the object store
+ * @param downloaders requests to the object store that a client waits for
  */
 public record NodeExecutors(
         ScheduledExecutorService timer,
@@ -33,4 +35,6 @@ public record NodeExecutors(
         Executor fetchers,
         Executor appenders,
         Executor readers,
-        Executor blocking) {}
+        Executor blocking,
+        Executor uploaders,
+        Executor downloaders) {}

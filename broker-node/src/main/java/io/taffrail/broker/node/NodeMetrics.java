@@ -18,6 +18,7 @@ import io.taffrail.broker.replication.FlushObserver;
 import io.taffrail.broker.replication.ReplicaCounts;
 import io.taffrail.broker.server.CallObserver;
 import io.taffrail.broker.stream.ZeroCopy;
+import io.taffrail.broker.tier.BrokerTiers;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
@@ -187,6 +188,10 @@ public final class NodeMetrics
 
     void watch(ProducerLimit producers) {
         ProducerMetrics.register(registry, producers);
+    }
+
+    void watch(BrokerTiers tiers) {
+        TierMetrics.register(registry, tiers);
     }
 
     void watch(Journal journal) {

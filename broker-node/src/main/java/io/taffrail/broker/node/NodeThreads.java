@@ -50,6 +50,9 @@ final class NodeThreads implements AutoCloseable {
     private final ExecutorService readers = diskPool("reader", Math.max(4, 2 * CPUS));
     private final ExecutorService blocking = diskPool("blocking", Math.max(8, 2 * CPUS));
 
+    private final ExecutorService uploaders = pool("upload", 4);
+    private final ExecutorService downloaders = pool("download", 32);
+
     NodeExecutors executors() {
         return new NodeExecutors(
                 timer,
@@ -63,7 +66,9 @@ final class NodeThreads implements AutoCloseable {
                 fetchers,
                 new BatchingExecutor(appenders, timer, Clock.SYSTEM),
                 readers,
-                blocking);
+                blocking,
+                uploaders,
+                downloaders);
     }
 
     private static ThreadFactory named(String name) {
@@ -200,6 +205,9 @@ final class NodeThreads implements AutoCloseable {
                 List.of(
                         session, metadata, upkeep, notes, groups, workers, fetchers, appenders,
                         readers, blocking, flushers, timer);
+        // A request to a store that hangs must not delay the stop, so these are not awaited.
+        uploaders.shutdown();
+        downloaders.shutdown();
         all.forEach(ExecutorService::shutdown);
         for (ExecutorService executor : all) {
             try {

@@ -57,6 +57,11 @@ public final class ProduceMethods {
         return new CallerIds(CallRights.current(), allocated, services.cluster());
     }
 
+    /** Returns the appends that need no client's call. */
+    public OwnAppends own() {
+        return new OwnAppends(services, writes);
+    }
+
     /** Returns what TransactionService needs of the writes. */
     public TransactionWrites transactions() {
         return transactions;

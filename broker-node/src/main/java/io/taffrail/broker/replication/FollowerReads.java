@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.ServingFollowers;
 import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * Follower as readers see it, in one leader epoch. It serves while its subscription lasts and it
@@ -37,6 +39,7 @@ final class FollowerReads implements ReadableReplica {
                             LogError.NOT_LEADER, "this follower serves no readers at present"));
 
     private final PartitionLog log;
+    private final Supplier<Optional<PartitionTier>> tier;
     private final int brokerId;
     private final int leaderEpoch;
     private final LogQueues queues;
@@ -59,11 +62,13 @@ final class FollowerReads implements ReadableReplica {
             PartitionLog log,
             PartitionEntry entry,
             int partitionCount,
+            Supplier<Optional<PartitionTier>> tier,
             Runnable acknowledge) {
         this.clock = environment.clock();
         this.acknowledge = acknowledge;
         this.nextReportNanos = clock.nanoTime();
         this.log = log;
+        this.tier = tier;
         this.brokerId = environment.brokerId();
         this.leaderEpoch = entry.leaderEpoch();
         this.queues = new LogQueues(environment.appenders());
@@ -151,8 +156,13 @@ final class FollowerReads implements ReadableReplica {
     }
 
     @Override
-    public long logStartOffset() {
+    public long localStartOffset() {
         return log.logStartOffset();
+    }
+
+    @Override
+    public Optional<PartitionTier> tier() {
+        return tier.get();
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.partition.FollowerState;
+import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.FollowerAppendResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RestartPoint;
@@ -75,6 +76,7 @@ final class FollowerReplica implements ReplicationTarget {
             PartitionLog log,
             PartitionEntry entry,
             int partitionCount,
+            Supplier<Optional<PartitionTier>> tier,
             LongSupplier subscriptions,
             Runnable onCaughtUp) {
         this.environment = environment;
@@ -84,7 +86,8 @@ final class FollowerReplica implements ReplicationTarget {
         this.leaderEpoch = entry.leaderEpoch();
         this.subscriptions = subscriptions;
         this.onCaughtUp = onCaughtUp;
-        this.reads = new FollowerReads(environment, log, entry, partitionCount, listeners::tell);
+        this.reads =
+                new FollowerReads(environment, log, entry, partitionCount, tier, listeners::tell);
         this.state = environment.rules().follower(environment.brokerId(), leaderEpoch);
     }
 
@@ -372,7 +375,7 @@ final class FollowerReplica implements ReplicationTarget {
             contradict(from.offset());
             return pause();
         }
-        if (!state.mayDrop(entry) && !keepsWhatCounts(from)) {
+        if (!state.mayDrop(entry) && !keepsWhatCounts(from) && !isInStore(from)) {
             LOG.warn(
                     "{}: this replica has to delete its log and copy the leader's. Waiting"
                             + " until the controller has removed it from the ISR and the ELR",
@@ -420,6 +423,17 @@ final class FollowerReplica implements ReplicationTarget {
      */
     private boolean keepsWhatCounts(RestartPoint from) {
         return !isOvertaken(from) && from.offset() >= log.highWatermark() && log.damage().isEmpty();
+    }
+
+    /**
+     * Returns whether the store has all offsets of this log and those up to {@code from}. Even a
+     * member of the ISR or ELR then loses nothing if it begins again there (S8).
+     */
+    private boolean isInStore(RestartPoint from) {
+        return log.logEndOffset() < from.offset()
+                && reads.tier()
+                        .filter(tier -> from.offset() <= tier.state().uploadedEndOffset())
+                        .isPresent();
     }
 
     private boolean isOvertaken(RestartPoint from) {

@@ -5,6 +5,8 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.ClusterMembers;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.broker.tier.TieredLeader;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
@@ -30,6 +32,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Leadership of this broker over one partition, from the beginning of its leader epoch until {@link
@@ -40,8 +43,9 @@ import java.util.function.Consumer;
  * {@link LeaderFollowers} handle the requests of clients and followers. Thread-safe. Waiting
  * requests are completed and listeners are called without any lock held.
  */
-final class LeaderReplica implements PartitionLeader {
+final class LeaderReplica implements PartitionLeader, TieredLeader {
     private final PartitionLog log;
+    private final Supplier<Optional<PartitionTier>> tier;
     private final ClientTraffic traffic = new ClientTraffic();
     private final Clock clock;
     private final LeaderEpoch epoch;
@@ -66,9 +70,11 @@ final class LeaderReplica implements PartitionLeader {
             PartitionEntry partition,
             int partitionCount,
             ClusterMembers members,
+            Supplier<Optional<PartitionTier>> tier,
             Consumer<LeaderReplica> onBusy) {
         this.onBusy = onBusy;
         this.log = log;
+        this.tier = tier;
         this.clock = environment.clock();
         this.partitionCount = partitionCount;
         hasSuccessor = hasSuccessor(partition);
@@ -77,7 +83,15 @@ final class LeaderReplica implements PartitionLeader {
         progress =
                 new LeaderProgress(
                         environment, log, partition, members, this::onCommitted, this::wake);
-        logStarts = new LogStartMoves(environment, log, epoch, progress, this::tellAll);
+        logStarts =
+                new LogStartMoves(
+                        environment,
+                        log,
+                        epoch,
+                        progress,
+                        tier,
+                        this::logStartOffset,
+                        this::tellAll);
         followers =
                 new LeaderFollowers(
                         log,
@@ -122,8 +136,13 @@ final class LeaderReplica implements PartitionLeader {
     }
 
     @Override
-    public long logStartOffset() {
+    public long localStartOffset() {
         return log.logStartOffset();
+    }
+
+    @Override
+    public Optional<PartitionTier> tier() {
+        return tier.get();
     }
 
     @Override
@@ -298,7 +317,8 @@ final class LeaderReplica implements PartitionLeader {
     }
 
     /** Notifies readers and followers that the log start moved. Only the leader moves it (P16). */
-    void onLogStartMoved() {
+    @Override
+    public void onLogStartMoved() {
         logStarts.moved();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.DamagedRange;
@@ -10,6 +11,7 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
+import io.taffrail.model.tier.TierId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -30,12 +32,14 @@ final class LocalReplica implements LogListener {
     private final ReplicaFaults faults;
     private final FlushObserver flushes;
     private final UpkeepQueues.Member upkeep;
+    private final Optional<TierId> restoredAs;
     private final CheckpointPace checkpointPace = new CheckpointPace();
     private volatile PartitionLog log; // null until it is open, or if it cannot be opened
     private volatile LeaderReplica leader; // null while another broker leads
     private volatile FollowerReplica follower; // null unless another broker leads
     private volatile String unavailable; // null unless the log failed
     private volatile PartitionEntry entry;
+    private volatile Optional<PartitionTier> tier = Optional.empty();
     private volatile ReplicaFault fault = ReplicaFault.NONE;
     private volatile boolean reported;
     private volatile boolean keepsFiles;
@@ -45,11 +49,13 @@ final class LocalReplica implements LogListener {
     LocalReplica(
             TopicPartition partition,
             PartitionEntry entry,
+            Optional<TierId> restoredAs,
             ReplicaFaults faults,
             FlushObserver flushes,
             UpkeepQueues queues) {
         this.partition = partition;
         this.entry = entry;
+        this.restoredAs = restoredAs;
         this.faults = faults;
         this.flushes = flushes;
         this.upkeep = queues.join(this);
@@ -78,6 +84,21 @@ final class LocalReplica implements LogListener {
 
     Optional<PartitionLog> log() {
         return Optional.ofNullable(log);
+    }
+
+    /** Returns the tier, or empty if the topic is not tiered. */
+    Optional<PartitionTier> tier() {
+        return tier;
+    }
+
+    void tier(Optional<PartitionTier> changed) {
+        tier = changed;
+        upkeep.changed();
+    }
+
+    /** Returns the restore that the topic had come from when this replica began (S14). */
+    Optional<TierId> restoredAs() {
+        return restoredAs;
     }
 
     Optional<LeaderReplica> leader() {
@@ -285,6 +306,7 @@ final class LocalReplica implements LogListener {
     @Override
     public void changed(PartitionLog from) {
         upkeep.changed();
+        tier.ifPresent(PartitionTier::onLogChanged);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.recovery.NewerFormatException;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
 import org.slf4j.Logger;
@@ -36,10 +37,11 @@ final class LogOpening {
     boolean open(LocalReplica replica, MetadataImage image) {
         TopicPartition partition = replica.partition();
         try {
-            if (logs.isLost(
-                    partition,
-                    replica.entry(),
-                    replica.entry().replicaOn(environment.brokerId()).orElseThrow())) {
+            ReplicaEntry placed = replica.entry().replicaOn(environment.brokerId()).orElseThrow();
+            if (replica.restoredAs().isPresent()) {
+                logs.deleteIfFromBefore(replica.restoredAs().get(), partition, placed);
+            }
+            if (logs.isLost(partition, replica.entry(), placed)) {
                 LOG.error(
                         "{}: the log is lost, because its directory is missing or empty",
                         partition);

@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.broker.replication.PartitionLeader.DeleteOutcome;
 import io.taffrail.broker.stream.DiskQueue;
+import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -11,6 +12,8 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,11 +30,16 @@ final class LogStartMoves {
     private final PartitionLog log;
     private final LeaderEpoch epoch;
     private final LeaderProgress progress;
+    private final Supplier<Optional<PartitionTier>> tier;
+    private final LongSupplier logStart;
     private final Runnable onMoved;
     private final DiskQueue deletions = new DiskQueue(1);
     private final CommitWaiters waiting = new CommitWaiters(0); // until the log start is in sync
+    private final CommitWaiters uncommitted =
+            new CommitWaiters(0); // until the metadata has it (S5)
 
     /**
+     * @param logStart returns the log start, which is below the local one in a tiered topic
      * @param onMoved called after the log start moved
      */
     LogStartMoves(
@@ -39,39 +47,66 @@ final class LogStartMoves {
             PartitionLog log,
             LeaderEpoch epoch,
             LeaderProgress progress,
+            Supplier<Optional<PartitionTier>> tier,
+            LongSupplier logStart,
             Runnable onMoved) {
         this.environment = environment;
         this.log = log;
         this.epoch = epoch;
         this.progress = progress;
+        this.tier = tier;
+        this.logStart = logStart;
         this.onMoved = onMoved;
     }
 
     /** Implements {@link PartitionLeader#deleteRecords}. */
     CompletableFuture<DeleteOutcome> deleteRecords(OptionalLong beforeOffset) {
-        return CompletableFuture.supplyAsync(
-                        () -> delete(beforeOffset), deletions.on(environment.blocking()))
-                .thenCompose(this::inSync);
-    }
-
-    private DeleteOutcome delete(OptionalLong beforeOffset) {
         long highWatermark = progress.marks().highWatermark();
         long stableOffset = log.visibility(highWatermark).endOffset();
         long before = beforeOffset.orElse(stableOffset);
+        Optional<DeleteOutcome> refusal = refusal(before, stableOffset, highWatermark);
+        if (refusal.isPresent()) {
+            return CompletableFuture.completedFuture(refusal.get());
+        }
+        return inMetadata(before)
+                .thenApplyAsync(
+                        late ->
+                                late.or(epoch::ended)
+                                        .<DeleteOutcome>map(DeleteOutcome.Refused::new)
+                                        .orElseGet(() -> delete(before)),
+                        deletions.on(environment.blocking()))
+                .thenCompose(this::inSync);
+    }
+
+    private Optional<DeleteOutcome> refusal(long before, long stableOffset, long highWatermark) {
         if (before < 0 || before > highWatermark) {
-            return new DeleteOutcome.Refused(outOfRange(before, highWatermark));
+            return Optional.of(new DeleteOutcome.Refused(outOfRange(before, highWatermark)));
         }
         if (before > Math.max(stableOffset, log.logStartOffset())) {
-            return DeleteOutcome.inTransaction(before, log.logStartOffset(), stableOffset);
+            return Optional.of(
+                    DeleteOutcome.inTransaction(before, logStart.getAsLong(), stableOffset));
         }
-        Optional<LogFailure> ended = epoch.ended();
-        if (ended.isPresent()) {
-            return new DeleteOutcome.Refused(ended.get());
+        return epoch.ended().map(DeleteOutcome.Refused::new);
+    }
+
+    /** Completes when the controllers have the log start of a tiered partition. Needs no store. */
+    private CompletableFuture<Optional<LogFailure>> inMetadata(long offset) {
+        Optional<PartitionTier> tiered =
+                tier.get().filter(found -> found.state().logStartOffset() < offset);
+        if (tiered.isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.empty());
         }
+        CompletableFuture<Optional<LogFailure>> committed =
+                uncommitted.await(offset, environment.clock().nanoTime() + TIMEOUT.toNanos());
+        tiered.get().leadership().ifPresent(leadership -> leadership.requestLogStart(offset));
+        return committed;
+    }
+
+    private DeleteOutcome delete(long before) {
         try {
             log.advanceLogStart(before);
             moved();
-            return new DeleteOutcome.Deleted(log.logStartOffset());
+            return new DeleteOutcome.Deleted(logStart.getAsLong());
         } catch (IOException e) {
             LOG.warn("cannot delete the records of {} before {}", log.partition(), before, e);
             return new DeleteOutcome.Refused(FailedLog.of(log, e));
@@ -84,10 +119,10 @@ final class LogStartMoves {
                         "cannot delete before offset "
                                 + before
                                 + ": the log starts at "
-                                + log.logStartOffset()
+                                + logStart.getAsLong()
                                 + ", the high watermark is "
                                 + highWatermark)
-                .with("log_start_offset", log.logStartOffset())
+                .with("log_start_offset", logStart.getAsLong())
                 .with("high_watermark", highWatermark);
     }
 
@@ -110,6 +145,7 @@ final class LogStartMoves {
 
     /** Notifies readers and followers that the log start moved (P16). */
     void moved() {
+        tier.get().ifPresent(tiered -> uncommitted.reached(tiered.state().logStartOffset()));
         onMoved.run();
         review();
     }
@@ -127,6 +163,15 @@ final class LogStartMoves {
 
     /** Fails the requests whose deadline has passed with NOT_COMMITTED_IN_TIME. */
     void expire(long now) {
+        if (uncommitted.size() > 0) {
+            uncommitted.expire(
+                    now,
+                    LogFailure.of(
+                            LogError.NOT_COMMITTED_IN_TIME,
+                            "the controllers have not confirmed the new log start of "
+                                    + log.partition()
+                                    + ": try again"));
+        }
         if (waiting.size() == 0) {
             return;
         }
@@ -141,6 +186,7 @@ final class LogStartMoves {
 
     /** Fails all waiting requests, because the epoch is over. */
     void end(LogFailure why) {
+        uncommitted.end(why);
         waiting.end(why);
     }
 }

@@ -4,6 +4,8 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.MissingTopic;
+import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.broker.tier.TierLeadership;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -212,7 +214,14 @@ public final class PartitionFinder implements Partitions {
         if (leader.isPresent()) {
             return new PartitionLookup.Here(leader.get());
         }
-        String why = replica.flatMap(LocalReplica::unavailable).orElse("its log is being opened");
+        String why =
+                replica.flatMap(LocalReplica::unavailable)
+                        .or(
+                                () ->
+                                        replica.flatMap(LocalReplica::tier)
+                                                .flatMap(PartitionTier::leadership)
+                                                .flatMap(TierLeadership::obstacle))
+                        .orElse("its log is being opened");
         return leaderless(named(query) + " cannot be served: " + why, partition);
     }
 

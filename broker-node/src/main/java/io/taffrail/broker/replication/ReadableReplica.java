@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.RecentEntries;
@@ -33,8 +34,20 @@ public interface ReadableReplica {
     /** Returns the present number of partitions of the topic. */
     int partitionCount();
 
-    /** Returns the first offset that can be read. */
-    long logStartOffset();
+    /** Returns the first offset that can be read, from this replica or from its tier. */
+    default long logStartOffset() {
+        long localStart = localStartOffset();
+        Optional<PartitionTier> tiered = tier();
+        return tiered.isPresent() ? tiered.get().logStartOffset(localStart) : localStart;
+    }
+
+    /** Returns the first offset that this replica's own log has. */
+    long localStartOffset();
+
+    /** Returns the tier, which has the records below the local start. Empty if there is none. */
+    default Optional<PartitionTier> tier() {
+        return Optional.empty();
+    }
 
     /**
      * Returns the high watermark, or empty until it has reached the epoch's first offset (KIP-207,

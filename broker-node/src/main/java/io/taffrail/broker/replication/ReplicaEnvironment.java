@@ -30,4 +30,5 @@ public record ReplicaEnvironment(
         IsrProposals proposals,
         ReplicaStreams streams,
         FlushObserver flushes,
-        MemoryPlan memory) {}
+        MemoryPlan memory,
+        ReplicaTiers tiers) {}

@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.DataDirectoryException;
+import io.taffrail.broker.storage.TierMarkFile;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.KeptEntries;
 import io.taffrail.logstore.LogConfig;
@@ -22,12 +23,15 @@ import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.StandIn;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TierMark;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,6 +53,9 @@ public final class ReplicaLogs {
     private final DataDirectory directory;
     private final MetadataVersion appliedAtStart;
     private final Optional<Map<String, Long>> cleanEndOffsets;
+
+    /** Ends of the last stop, without those of logs that were deleted since. */
+    private final Map<String, Long> knownEnds;
 
     /**
      * @param flusher executor for rounds of fsync, each of which blocks a thread
@@ -73,6 +80,7 @@ public final class ReplicaLogs {
         this.appliedAtStart = directory.appliedMetadata();
         this.cleanEndOffsets =
                 directory.cleanMark().filter(this::counts).map(CleanMark::endOffsets);
+        this.knownEnds = new ConcurrentHashMap<>(cleanEndOffsets.orElse(Map.of()));
     }
 
     /**
@@ -114,6 +122,24 @@ public final class ReplicaLogs {
                         || StandIn.replacedLastMember(entry, replica));
     }
 
+    /**
+     * Deletes a log or a stray that the topic had before it was deleted and restored (S14). A
+     * replica that was here at the last stop has passed this check, so damage to its mark is
+     * harmless.
+     */
+    void deleteIfFromBefore(TierId restoredAs, TopicPartition partition, ReplicaEntry replica)
+            throws IOException {
+        if (replica.placedIndex() > appliedAtStart.index()
+                && (files.exists(pathOf(partition))
+                        || directory.restoreStray(partition.directoryName()))
+                && !TierMarkFile.read(files, pathOf(partition))
+                        .flatMap(TierMark::restoredAs)
+                        .equals(Optional.of(restoredAs))) {
+            LOG.warn("{}: deleting a log from before the topic was restored", partition);
+            delete(partition);
+        }
+    }
+
     private boolean hasBytes(Path log) throws IOException {
         for (Path file : files.list(log)) {
             if (!files.isDirectory(file) && files.size(file) > 0) {
@@ -129,7 +155,7 @@ public final class ReplicaLogs {
      */
     PartitionLog open(TopicPartition partition, LogConfig config, LogListener listener)
             throws IOException {
-        Long cleanEnd = cleanEndOffsets.orElse(Map.of()).get(partition.directoryName());
+        Long cleanEnd = knownEnds.get(partition.directoryName());
         return open(
                 partition,
                 config,
@@ -182,6 +208,7 @@ public final class ReplicaLogs {
 
     /** Deletes the log of a deleted topic. Blocks. */
     void delete(TopicPartition partition) throws IOException {
+        knownEnds.remove(partition.directoryName()); // a restore uses the name again (S14)
         Path path = pathOf(partition);
         if (files.exists(path)) {
             directory.deleteLog(path);

@@ -111,6 +111,7 @@ final class ReplicaRoles {
                             entry,
                             topic.partitions().size(),
                             new Members(),
+                            replica::tier,
                             busy::add);
             replica.lead(leader);
             busy.add(leader);
@@ -122,6 +123,7 @@ final class ReplicaRoles {
                             log,
                             entry,
                             topic.partitions().size(),
+                            replica::tier,
                             subscriptions::incrementAndGet,
                             () -> replica.caughtUp(environment.brokerId()));
             replica.follow(follower);

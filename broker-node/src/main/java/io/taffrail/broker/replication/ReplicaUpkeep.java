@@ -230,7 +230,9 @@ public final class ReplicaUpkeep implements AutoCloseable {
         log.expireProducers(log.timeForExpiry(retentionClock, ProducerStates.EXPIRY));
         log.rollIfTooOld();
         long nowMs = retentionClock.nowMs(log.config().retentionAge().orElse(Duration.ZERO));
-        if (replica.leader().isPresent()) {
+        boolean retains =
+                replica.leader().isPresent() && replica.tier().isEmpty(); // else its tier does (S4)
+        if (retains) {
             long before = log.logStartOffset();
             log.retain(nowMs);
             if (log.logStartOffset() > before) {
@@ -241,7 +243,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
                 replica.leader().ifPresent(LeaderReplica::onLogStartMoved);
             }
         }
-        return log.nextExpiryMs(replica.leader().isPresent());
+        return log.nextExpiryMs(retains);
     }
 
     private long compact(LocalReplica replica, PartitionLog log) throws IOException {

@@ -2,6 +2,8 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.storage.DataDirectoryException;
+import io.taffrail.broker.tier.Admission;
+import io.taffrail.broker.tier.TierLeadership;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
@@ -14,6 +16,8 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.tier.TierChange;
+import io.taffrail.model.tier.TopicTier;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -23,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,20 +52,23 @@ public final class Replicas {
     private final ReplicaRepair repair;
     private final LeaderSalvage salvage;
     private final FlushProof flushProof;
+    private final ReplicaTiering tiering;
     private final ReplicaMap replicas = new ReplicaMap();
     private final UpkeepQueues queues = new UpkeepQueues();
     private final ReplicaCounts counts;
 
     // Also changed by steps on the disk
     private final Set<LocalReplica> unopened = ConcurrentHashMap.newKeySet();
+    private final Map<String, CompletableFuture<?>> deleting = new ConcurrentHashMap<>(); // by name
     private volatile boolean unrecorded; // until the data directory says which metadata is applied
 
-    // Filled by the upkeep
-    private final Set<LocalReplica> unrepaired = ConcurrentHashMap.newKeySet();
+    // Filled by the upkeep, and by tiers whose leader need no longer wait
+    private final Set<LocalReplica> due = ConcurrentHashMap.newKeySet();
 
     // Used by the metadata thread only
     private final DiskSteps steps;
     private final Set<LocalReplica> unsettled = new LinkedHashSet<>(); // their role is still due
+
     private boolean lacksDescriptors;
     private volatile boolean started; // the first image is applied
 
@@ -75,6 +83,7 @@ public final class Replicas {
         this.repair = new ReplicaRepair(environment.brokerId(), logs);
         this.salvage = new LeaderSalvage(environment.brokerId(), logs);
         this.flushProof = new FlushProof(environment);
+        this.tiering = new ReplicaTiering(environment, logs);
         this.counts = new ReplicaCounts(environment.brokerId(), replicas, queues.sizes);
     }
 
@@ -126,7 +135,9 @@ public final class Replicas {
         roles.image(image);
         List<PartitionEntry> mine = placement.of(image);
         for (LocalReplica replica : List.copyOf(all())) {
-            if (!placement.isHere(replica.partition(), image)) {
+            if (ReplicaTiering.isFromBeforeRestore(replica, image)) {
+                delete(replica);
+            } else if (!placement.isHere(replica.partition(), image)) {
                 setAside(replica, image);
             }
         }
@@ -157,6 +168,13 @@ public final class Replicas {
                 touched.add(changed.topic().topicId());
             } else if (change instanceof MetadataChange.TopicDeleted deleted) {
                 deleteTopic(deleted.topicId());
+            } else if (change instanceof MetadataChange.TierChanged changed) {
+                if (changed.change() instanceof TierChange.TopicPlaced placed) {
+                    touched.add(placed.tier().topicId());
+                } else if (changed.change() instanceof TierChange.StateChanged state) {
+                    replica(state.topicId(), state.partition())
+                            .ifPresent(replica -> tiering.follow(replica, image));
+                }
             }
         }
         List<PartitionEntry> mine = new ArrayList<>();
@@ -197,6 +215,7 @@ public final class Replicas {
             Optional<LocalReplica> known = replicas.find(partition);
             LocalReplica replica = known.orElseGet(() -> begin(partition, image));
             replica.entry(partition);
+            tiering.follow(replica, image);
             // If opening failed before, it may work now.
             if (known.isEmpty()
                     || (isIdle(replica) && replica.log().isEmpty() && !replica.reported())) {
@@ -234,6 +253,8 @@ public final class Replicas {
     private void open(LocalReplica replica, MetadataImage image) {
         unrecorded = true;
         unopened.add(replica);
+        Optional.ofNullable(deleting.get(nameOf(replica)))
+                .ifPresent(old -> steps.include(nameOf(replica), old));
         steps.run(
                 nameOf(replica),
                 () -> {
@@ -257,13 +278,13 @@ public final class Replicas {
     }
 
     /** Repairs replicas and gives them their roles, unless the disk takes too long for that. */
-    private void settle(List<LocalReplica> due, MetadataImage image) throws IOException {
-        for (LocalReplica replica : due) {
+    private void settle(List<LocalReplica> idle, MetadataImage image) throws IOException {
+        for (LocalReplica replica : idle) {
             repairIfDue(replica, image);
             takeRole(replica, image);
         }
         awaitSteps();
-        for (LocalReplica replica : due) {
+        for (LocalReplica replica : idle) {
             if (unsettled.contains(replica)) {
                 takeRole(replica, image);
             }
@@ -291,17 +312,15 @@ public final class Replicas {
      * a while.
      */
     public boolean isComplete() {
-        return !unrecorded
-                && unsettled.isEmpty()
-                && unrepaired.isEmpty()
-                && steps.names().isEmpty();
+        return !unrecorded && unsettled.isEmpty() && due.isEmpty() && steps.names().isEmpty();
     }
 
     /** Applies the rest of the last image, as far as that is possible now. */
     public void complete() throws IOException {
         MetadataImage image = roles.image();
-        all().stream().filter(unrepaired::contains).forEach(unsettled::add);
-        unrepaired.clear();
+        List<LocalReplica> woken = List.copyOf(due);
+        due.removeAll(woken);
+        all().stream().filter(Set.copyOf(woken)::contains).forEach(unsettled::add);
         List<PartitionEntry> remaining = new ArrayList<>();
         for (LocalReplica replica : unsettled) {
             TopicPartition partition = replica.partition();
@@ -320,7 +339,7 @@ public final class Replicas {
 
     private long tendRepair(LocalReplica replica) {
         if (repair.isPossible(replica)) {
-            unrepaired.add(replica);
+            due.add(replica);
         }
         repair.releaseKept(replica);
         return ReplicaRepair.isOver(replica) ? UpkeepQueue.WHEN_WOKEN : UpkeepQueue.AGAIN;
@@ -331,6 +350,7 @@ public final class Replicas {
                 new LocalReplica(
                         Placement.named(partition, image),
                         partition,
+                        image.tiers().of(partition.topicId()).flatMap(TopicTier::restoredAs),
                         environment.faults(),
                         environment.flushes(),
                         queues);
@@ -373,13 +393,46 @@ public final class Replicas {
         if (!config.equals(log.get().config())) {
             log.get().reconfigure(config);
         }
+        Optional<DiskSteps.Step> marking = tiering.marking(replica, image);
+        if (marking.isPresent()) {
+            steps.run(nameOf(replica), marking.get());
+            return;
+        }
+        Optional<TierLeadership> tiered =
+                replica.tier()
+                        .filter(any -> replica.entry().isLedBy(environment.brokerId()))
+                        .map(tier -> tier.leadWith(log.get(), () -> due.add(replica)));
+        if (tiered.isPresent() && !mayLead(replica, log.get(), tiered.get())) {
+            return;
+        }
         if (roles.take(
                 replica, log.get(), image.topic(replica.partition().topicId()).orElseThrow())) {
+            tiered.ifPresent(leadership -> replica.leader().ifPresent(leadership::lead));
             flushProof.give(replica, log.get());
             unsettled.remove(replica);
         } else {
             steps.include(nameOf(replica), replica.whenQuiet());
         }
+    }
+
+    /** Returns whether a replica's log continues the store. If not, prepares it for that (S8). */
+    private boolean mayLead(LocalReplica replica, PartitionLog log, TierLeadership leadership) {
+        if (replica.leader()
+                .filter(role -> role.leaderEpoch() == replica.entry().leaderEpoch())
+                .isPresent()) {
+            return true;
+        }
+        resign(replica, roles.movedTo(replica.partition(), replica.entry()));
+        if (!isIdle(replica)) {
+            return false; // its last role still changes the log
+        }
+        Admission admission = leadership.admission();
+        if (admission instanceof Admission.AfterRestart restart) {
+            steps.run(nameOf(replica), () -> ReplicaTiering.restart(log, restart.point()));
+        } else if (admission instanceof Admission.Waiting) {
+            unsettled.remove(replica); // so that an outage of the store leaves this broker ready
+        }
+        return admission instanceof Admission.Granted;
     }
 
     /**
@@ -404,26 +457,35 @@ public final class Replicas {
                 });
     }
 
-    /** Deletes the replica of a deleted topic. The topic's id is never used again. */
+    /** Deletes the replica of a deleted topic. Only a restore uses the topic's id again (S14). */
     private void delete(LocalReplica replica) {
         TopicPartition partition = replica.partition();
         letGo(replica, LogFailure.of(LogError.UNKNOWN_TOPIC, partition.topic() + " was deleted"));
+        CompletableFuture<Void> deleted = new CompletableFuture<>();
+        String name = nameOf(replica);
+        deleting.put(name, deleted);
+        var unused = deleted.thenRun(() -> deleting.remove(name, deleted));
         steps.run(
                 nameOf(replica),
                 () -> {
-                    if (replica.log().isPresent()) {
-                        replica.log().get().discard();
+                    try {
+                        if (replica.log().isPresent()) {
+                            replica.log().get().discard();
+                        }
+                    } finally {
+                        environment.blocking().execute(() -> deleteFiles(partition, deleted));
                     }
-                    environment.blocking().execute(() -> deleteFiles(partition));
                 });
     }
 
-    private void deleteFiles(TopicPartition partition) {
+    private void deleteFiles(TopicPartition partition, CompletableFuture<Void> ended) {
         try {
             logs.delete(partition);
             LOG.info("deleted the log of {}", partition);
         } catch (IOException e) {
             LOG.warn("could not delete the log of {}", partition, e);
+        } finally {
+            ended.complete(null);
         }
     }
 
@@ -432,6 +494,8 @@ public final class Replicas {
         replicas.remove(replica);
         replica.upkeep().leave();
         counts.forget(replica);
+        tiering.forget(replica);
+        due.remove(replica);
         unopened.remove(replica);
         unsettled.remove(replica);
     }

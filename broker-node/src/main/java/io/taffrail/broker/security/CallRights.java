@@ -39,6 +39,18 @@ public record CallRights(
         return KEY.get();
     }
 
+    /**
+     * Returns why the caller lacks a permission that its request did not name, and reports that.
+     */
+    public Optional<LogFailure> refusalOf(Permission needed) {
+        if (principal.isEmpty() || rights.get().allows(needed)) {
+            return Optional.empty();
+        }
+        LogFailure why = new Caller(principal.get(), Long.MAX_VALUE).lacks(needed);
+        onRefusal.accept(why);
+        return Optional.of(why);
+    }
+
     /** Returns the names of the topics or groups that the caller may describe. */
     public List<NamePattern> visible(ResourceKind kind) {
         return rights.get().visible(kind);

@@ -34,6 +34,8 @@ import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OffsetQuery;
+import io.taffrail.api.v1.PutQueueRequest;
+import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
@@ -65,6 +67,7 @@ final class MethodTable {
     private MethodTable() {
         records();
         groups();
+        queues();
         transactions();
         topics();
         cluster();
@@ -155,6 +158,40 @@ final class MethodTable {
                 : Optional.of(commit.toBuilder().clearPositions().addAllPositions(outside).build());
     }
 
+    private void queues() {
+        reads( // and its handler checks the queue's topic
+                QueueServiceGrpc.getWorkMethod(), (q, image) -> group(READ, q.getQueue()));
+        query(QueueServiceGrpc.getSettleMethod(), q -> group(READ, q.getQueue()));
+        add(
+                QueueServiceGrpc.getPutQueueMethod(),
+                MethodTable::putQueue,
+                Optional.of(q -> Optional.of((Message) q)),
+                Optional.empty());
+        filtered(QueueServiceGrpc.getListQueuesMethod());
+        query(QueueServiceGrpc.getDescribeQueueMethod(), q -> group(DESCRIBE, q.getQueue()));
+        change(QueueServiceGrpc.getRedriveMethod(), q -> group(ALTER, q.getQueue()));
+        change(QueueServiceGrpc.getResetQueueMethod(), q -> group(ALTER, q.getQueue()));
+        change(QueueServiceGrpc.getDeleteQueueMethod(), q -> group(DELETE, q.getQueue()));
+    }
+
+    /**
+     * Returns the permissions for all that the broker does for a queue: it reads both topics, and
+     * writes one.
+     */
+    private static List<Permission> putQueue(PutQueueRequest request, MetadataImage image) {
+        String dead =
+                io.taffrail.broker.task.QueueSettings.deadTopicOf(
+                        request.getQueue(), request.getSettings().getDeadTopic());
+        return Stream.of(
+                        group(ALTER, request.getQueue()),
+                        topic(READ, request.getSettings().getTopic()),
+                        topic(READ, dead),
+                        topic(WRITE, dead),
+                        image.topic(dead).isEmpty() ? topic(CREATE, dead) : List.<Permission>of())
+                .flatMap(List::stream)
+                .toList();
+    }
+
     private void transactions() {
         query(TransactionServiceGrpc.getOpenWriterMethod(), q -> group(READ, q.getGroupId()));
         add(
@@ -227,6 +264,7 @@ final class MethodTable {
                         AdminServiceGrpc.getCheckAccessMethod())
                 .forEach(method -> query(method, q -> List.of(Permission.onCluster(DESCRIBE))));
         Stream.of(
+                        AdminServiceGrpc.getRestoreTopicMethod(),
                         AdminServiceGrpc.getReassignPartitionsMethod(),
                         AdminServiceGrpc.getElectLeadersMethod(),
                         AdminServiceGrpc.getAcceptLossMethod(),

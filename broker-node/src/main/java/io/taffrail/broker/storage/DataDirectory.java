@@ -25,6 +25,9 @@ import java.util.OptionalLong;
  * <p>Thread-safe. Everything that a method stores is durable when the method returns.
  */
 public final class DataDirectory implements AutoCloseable {
+    /** Name of the folder that is the default store of tiered topics. */
+    public static final String TIER = "tier";
+
     static final String LOGS = "logs";
     static final String RAFT = "raft";
 

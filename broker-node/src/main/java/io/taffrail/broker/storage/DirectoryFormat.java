@@ -17,8 +17,8 @@ import java.util.Set;
  */
 record DirectoryFormat(FileSystem files, Path directory) {
     /**
-     * Files that an empty directory may contain: what a crash during formatting leaves, and what a
-     * new file system holds.
+     * Files that an empty directory may contain: what a crash during formatting leaves, what a new
+     * file system holds, and a store that was mounted or copied here.
      */
     private static final Set<String> MEANS_NOTHING =
             Set.of(
@@ -26,6 +26,7 @@ record DirectoryFormat(FileSystem files, Path directory) {
                     BrokerState.FILE_NAME,
                     BrokerState.FILE_NAME + SmallFile.UNFINISHED_SUFFIX,
                     NodeProperties.FILE_NAME + SmallFile.UNFINISHED_SUFFIX,
+                    DataDirectory.TIER,
                     "lost+found");
 
     /** Creates the directory if it is missing. It is durable when this returns. */

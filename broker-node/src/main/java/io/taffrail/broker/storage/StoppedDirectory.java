@@ -165,7 +165,12 @@ public final class StoppedDirectory implements Closeable {
             }
         }
         return new Survivor.Log(
-                log.partition(), start, end, epoch, damaged || end < log.knownDurableEndOffset());
+                log.partition(),
+                start,
+                end,
+                epoch,
+                damaged || end < log.knownDurableEndOffset(),
+                TierMarkFile.read(log.files(), log.directory()));
     }
 
     /** Returns whether a segment is missing or short. Reads only those without a matching index. */

@@ -19,6 +19,11 @@ public interface EntrySource {
      */
     ByteBuf take(LogSlice slice) throws IOException;
 
+    /** Returns a copy of entries that are in memory. The caller releases it. */
+    default ByteBuf copyOf(ByteBuffer entries) {
+        return Unpooled.copiedBuffer(entries);
+    }
+
     /** Returns a source that copies to the heap. */
     static EntrySource heap() {
         return slice -> {
@@ -30,21 +35,30 @@ public interface EntrySource {
 
     /** Returns a source that reads once, into a direct buffer of {@code pool}. */
     static EntrySource direct(ByteBufAllocator pool) {
-        return slice -> {
-            try (slice) {
-                ByteBuf bytes = pool.directBuffer(slice.bytes(), slice.bytes());
-                boolean complete = false;
-                try {
-                    ByteBuffer target = bytes.internalNioBuffer(0, slice.bytes());
-                    slice.read(0, target);
-                    bytes.writerIndex(slice.bytes());
-                    complete = true;
-                    return bytes;
-                } finally {
-                    if (!complete) {
-                        bytes.release();
+        return new EntrySource() {
+            @Override
+            public ByteBuf take(LogSlice slice) throws IOException {
+                try (slice) {
+                    ByteBuf bytes = pool.directBuffer(slice.bytes(), slice.bytes());
+                    boolean complete = false;
+                    try {
+                        ByteBuffer target = bytes.internalNioBuffer(0, slice.bytes());
+                        slice.read(0, target);
+                        bytes.writerIndex(slice.bytes());
+                        complete = true;
+                        return bytes;
+                    } finally {
+                        if (!complete) {
+                            bytes.release();
+                        }
                     }
                 }
+            }
+
+            @Override
+            public ByteBuf copyOf(ByteBuffer entries) {
+                return pool.directBuffer(entries.remaining(), entries.remaining())
+                        .writeBytes(entries);
             }
         };
     }

@@ -87,7 +87,7 @@ final class FakeLeader implements PartitionLeader {
     }
 
     @Override
-    public long logStartOffset() {
+    public long localStartOffset() {
         return logStart;
     }
 

@@ -180,7 +180,7 @@ class TopicQueriesTest {
                 .containsExactly(2);
         assertThat(second.getNextPageToken()).isEmpty();
         assertThat(second.getTopic().getPartitionCount()).isEqualTo(3);
-        assertThat(second.getTopic().getConfigsCount()).isEqualTo(15);
+        assertThat(second.getTopic().getConfigsCount()).isEqualTo(18);
     }
 
     @Test

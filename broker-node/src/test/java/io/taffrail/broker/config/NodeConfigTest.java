@@ -24,6 +24,7 @@ import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
+import io.taffrail.tier.store.StoreSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.charset.Charset;
@@ -99,6 +100,12 @@ final class NodeConfigTest {
                     "compaction.interval.ms=9",
                     "checkpoint.interval.ms=10",
                     "scrub.interval.ms=11",
+                    "tier.store=s3://logs/prod",
+                    "tier.s3.endpoint=https://s3.example.com",
+                    "tier.s3.region=north",
+                    "tier.s3.ca.file=s",
+                    "tier.cache.bytes=5000000",
+                    "tier.sweep.interval.ms=61000",
                     "api.max.connections=12",
                     "api.max.streams.per.connection=13",
                     "api.max.request.bytes=2097152",
@@ -109,6 +116,7 @@ final class NodeConfigTest {
                     "fetch.max.response.bytes=1818",
                     "fetch.buffer.bytes=1919191",
                     "groups.max.bytes=20202020",
+                    "queues.max.bytes=30303030",
                     "transactions.max.timeout.ms=2121",
                     "topic.flush=os",
                     "topic.min.insync.replicas=1");
@@ -173,6 +181,10 @@ final class NodeConfigTest {
                                         Duration.ofSeconds(30),
                                         Duration.ofSeconds(1),
                                         false),
+                                new TierConfig(
+                                        StoreSettings.directory(Path.of("./data/tier")),
+                                        HEAP_BYTES / 16,
+                                        Duration.ofDays(1)),
                                 new ReplicationConfig(
                                         Duration.ofSeconds(5),
                                         100L << 20,
@@ -183,6 +195,7 @@ final class NodeConfigTest {
                                         ProduceLimits.DEFAULT,
                                         FetchLimits.DEFAULT,
                                         new GroupLimits(HEAP_BYTES / 8),
+                                        HEAP_BYTES / 8,
                                         ProducerLimit.auto(),
                                         MemoryPlan.ofThisProcess()),
                                 LogFormat.TEXT,
@@ -240,6 +253,14 @@ final class NodeConfigTest {
                                         Duration.ofMillis(10),
                                         Duration.ofMillis(11),
                                         true),
+                                new TierConfig(
+                                        new StoreSettings(
+                                                "s3://logs/prod",
+                                                Optional.of(URI.create("https://s3.example.com")),
+                                                Optional.of("north"),
+                                                Optional.of(Path.of("s"))),
+                                        5_000_000,
+                                        Duration.ofMillis(61_000)),
                                 new ReplicationConfig(
                                         Duration.ofMillis(2500), 99, new ReplicaLimits(71, 72)),
                                 new LimitsConfig(
@@ -261,6 +282,7 @@ final class NodeConfigTest {
                                                 FetchLimits.DEFAULT.idleInterval(),
                                                 FetchLimits.DEFAULT.tailAge()),
                                         new GroupLimits(20202020, 2121),
+                                        30303030,
                                         1716,
                                         MemoryPlan.ofThisProcess()),
                                 LogFormat.JSON,
@@ -268,6 +290,21 @@ final class NodeConfigTest {
                                         Optional.of(URI.create("https://otel:4318")), 0.25),
                                 Optional.of(everySecurityKey()),
                                 config.settings()));
+    }
+
+    @Test
+    void refusesAnEndpointForAStoreThatIsADirectory() {
+        assertThat(problems("tier.store=logs/prod", "tier.s3.endpoint=https://s3.example.com"))
+                .singleElement()
+                .asString()
+                .endsWith("which is a directory: set it to s3://bucket/prefix");
+    }
+
+    @Test
+    void refusesKeysInTheAddressOfAStore() {
+        assertThat(problems("tier.store=s3://id:key@logs", "tier.s3.endpoint=https://id:key@host"))
+                .hasSize(2)
+                .allMatch(problem -> problem.contains("AWS_SECRET_ACCESS_KEY"));
     }
 
     @Test

@@ -4,25 +4,33 @@ package io.taffrail.broker.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.GroupState;
 import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.broker.group.Coordinator;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.GroupLimits;
+import io.taffrail.broker.group.GroupStart;
 import io.taffrail.broker.group.GroupTable;
 import io.taffrail.broker.group.GroupTimeouts;
 import io.taffrail.broker.group.LeaseReport;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.Room;
+import io.taffrail.broker.group.Terms;
+import io.taffrail.broker.group.Terms.Assignor;
 import io.taffrail.broker.testing.SampleCluster;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/** Tests of how the reported partitions of a leased group are filtered and paged (G19). */
+/**
+ * Tests of a group's state, and of how a leased group's partitions are filtered and paged (G19).
+ */
 class GroupDescriptionsTest {
     private static final List<NamePattern> ALL = List.of(NamePattern.parse("*"));
 
@@ -85,5 +93,52 @@ class GroupDescriptionsTest {
                         GroupDescriptions.list(state, request.setTopic("other").build(), ALL)
                                 .getGroupsList())
                 .isEmpty();
+    }
+
+    @Test
+    void aGroupIsNotStableWhileANewMemberWaitsForTheNextAssignment() {
+        CoordinatorState alone = after(state, 0, joins(1));
+        CoordinatorState joined = after(alone, 1, joins(2));
+        CoordinatorState shared = after(joined, GroupTimeouts.DEFAULT.shareMs(), new Event.Tick());
+
+        assertThat(List.of(alone, joined, shared))
+                .extracting(
+                        each ->
+                                GroupDescriptions.list(
+                                                each,
+                                                ListGroupsRequest.newBuilder()
+                                                        .setGroupIdPrefix("readers")
+                                                        .build(),
+                                                ALL)
+                                        .getGroups(0)
+                                        .getState())
+                .containsExactly(
+                        GroupState.GROUP_STATE_STABLE,
+                        GroupState.GROUP_STATE_REBALANCING,
+                        GroupState.GROUP_STATE_STABLE);
+    }
+
+    private static Event joins(long stream) {
+        Terms terms =
+                new Terms(
+                        new TreeSet<>(List.of("absent")),
+                        500,
+                        60_000,
+                        GroupStart.EARLIEST,
+                        Assignor.UNIFORM,
+                        "",
+                        "",
+                        Optional.empty());
+        return new Event.Opened(stream, "readers", "~" + stream, terms, List.of());
+    }
+
+    private static CoordinatorState after(CoordinatorState before, long ms, Event event) {
+        return Coordinator.decide(
+                        before,
+                        List.of(event),
+                        new Moment(ms, ms, OptionalLong.empty()),
+                        GroupTimeouts.DEFAULT,
+                        new Room(new GroupLimits(1 << 20), 0, 0, 0))
+                .next();
     }
 }

@@ -152,7 +152,8 @@ class GroupServiceTest {
                         new RetentionClock(Clock.SYSTEM),
                         UUID::randomUUID,
                         new GroupLimits(4 << 20),
-                        CoordinatorRules.PROTOCOL));
+                        CoordinatorRules.PROTOCOL,
+                        NoQueues::new));
     }
 
     @AfterEach
@@ -801,7 +802,7 @@ class GroupServiceTest {
                         commitWithEpoch(GroupPosition.newBuilder().setTopic(TOPIC).build(), 2),
                         Optional.empty()));
 
-        GroupLog.Content stored = GroupLog.read(leader, leader.logEndOffset());
+        GroupLog.Content stored = GroupLog.read(leader, leader.logEndOffset(), new NoQueues());
         assertThat(stored.writtenMs()).isGreaterThanOrEqualTo(startMs);
         assertThat(stored.table().group("idle").orElseThrow().idleSinceMs().orElseThrow())
                 .isGreaterThanOrEqualTo(startMs);
@@ -821,7 +822,7 @@ class GroupServiceTest {
         long formerId = WriterIds.of(0, 0, 1);
         restartWith(new GroupRecord.OfWriter(formerId, Optional.of(former)));
         assertThat(
-                        GroupLog.read(leader, 1)
+                        GroupLog.read(leader, 1, new NoQueues())
                                 .table()
                                 .writers()
                                 .find(formerId)

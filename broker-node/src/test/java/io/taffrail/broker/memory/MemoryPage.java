@@ -99,6 +99,14 @@ record MemoryPage(MemoryPlan plan) {
                         .map(part -> row(part.name, part.rule, size(part.bytes), part.atLimit))
                         .collect(Collectors.joining())
                 + limit(
+                        "with work queues: open tasks, workers and records",
+                        plan.queueBytes(),
+                        "later records wait, and new queues and workers are refused, above `queues.max.bytes`")
+                + limit(
+                        "with tiered topics: records from the store",
+                        plan.tierCacheBytes(),
+                        "records are downloaded again, and readers wait, above `tier.cache.bytes`")
+                + limit(
                         "with `kafka.listen`: Kafka's clients",
                         plan.kafkaBytes(),
                         "as in a [gateway](limits.md#kafka-gateway) with this heap");
@@ -173,6 +181,10 @@ record MemoryPage(MemoryPlan plan) {
         """
                 + total("heap, without security and connections", sum(brokerParts()))
                 + total("heap, with security", sum(allParts()))
+                + total("heap, with security and work queues", sum(allParts()) + plan.queueBytes())
+                + total(
+                        "heap, with security and tiered topics",
+                        sum(allParts()) + plan.tierCacheBytes())
                 + total(
                         "heap, with security and `kafka.listen`",
                         sum(allParts()) + plan.kafkaBytes())
@@ -183,7 +195,7 @@ record MemoryPage(MemoryPlan plan) {
                 + """
 
         **The limits reserve nothing, and together they exceed the heap.** A node that reaches all of them at once can run out of memory.
-        To leave more room, raise the heap and keep the four settings of the first table and `-XX:MaxDirectMemorySize` at fixed values.
+        To leave more room, raise the heap and keep the settings of the first table and `-XX:MaxDirectMemorySize` at fixed values.
 
         The sums leave out the table of requests, and memory whose size does not follow the heap: the keys of a compaction (up to 64 MiB),
         appends that wait for the journal, replication, Raft, and the node's own objects.

@@ -78,7 +78,8 @@ class HungWriteTest {
                                 (proposal, answer) -> {},
                                 target -> {},
                                 FlushObserver.NONE,
-                                MemoryPlan.ofThisProcess()),
+                                MemoryPlan.ofThisProcess(),
+                                TestReplicas.NO_TIERS),
                         TestReplicas.logs(
                                 files,
                                 clock,

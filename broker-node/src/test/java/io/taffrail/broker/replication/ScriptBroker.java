@@ -93,7 +93,8 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
                                 this,
                                 streamed -> target = streamed,
                                 FlushObserver.NONE,
-                                MemoryPlan.ofThisProcess()),
+                                MemoryPlan.ofThisProcess(),
+                                TestReplicas.NO_TIERS),
                         logs,
                         TopicDefaults.BUILT_IN);
     }

@@ -247,6 +247,7 @@ final class DataDirectoryTest {
     void takesAFreshFileSystemForEmpty() throws IOException {
         file("lost+found");
         file(".snapshot");
+        file(DataDirectory.TIER);
         open(3).close();
     }
 

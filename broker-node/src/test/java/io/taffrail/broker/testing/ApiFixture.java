@@ -15,6 +15,7 @@ import io.taffrail.broker.admin.NodeFacts;
 import io.taffrail.broker.admin.NodeSetting;
 import io.taffrail.broker.admin.ProgressMethod;
 import io.taffrail.broker.admin.ProgressReports;
+import io.taffrail.broker.admin.TierAccess;
 import io.taffrail.broker.admin.WatchTopicsMethod;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.memory.MemoryPlan;
@@ -28,6 +29,7 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
+import io.taffrail.testsupport.SimulatedStore;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,6 +37,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Random;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executors;
@@ -77,6 +81,14 @@ public final class ApiFixture implements AutoCloseable {
                         new ProgressReports(NODE_ID, view, progress, peers),
                         ApiFixture::directories,
                         (broker, request) -> CompletableFuture.completedFuture(Optional.empty()),
+                        new TierAccess(
+                                new SimulatedStore(new Random(1)),
+                                executor,
+                                executor,
+                                Clock.SYSTEM,
+                                UUID::randomUUID,
+                                (broker, storeId, atMost) ->
+                                        CompletableFuture.completedFuture(Optional.empty())),
                         facts(),
                         executor);
         this.server =

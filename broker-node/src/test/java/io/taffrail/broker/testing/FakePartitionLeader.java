@@ -314,7 +314,7 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     }
 
     @Override
-    public long logStartOffset() {
+    public long localStartOffset() {
         return log.logStartOffset();
     }
 

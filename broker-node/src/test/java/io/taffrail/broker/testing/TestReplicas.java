@@ -7,6 +7,7 @@ import io.taffrail.broker.replication.FlushObserver;
 import io.taffrail.broker.replication.ReplicaEnvironment;
 import io.taffrail.broker.replication.ReplicaFaults;
 import io.taffrail.broker.replication.ReplicaLogs;
+import io.taffrail.broker.replication.ReplicaTiers;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.files.FileSystem;
@@ -38,6 +39,12 @@ public final class TestReplicas {
 
                 @Override
                 public void directoryFailed(TopicPartition partition, IOException cause) {}
+            };
+
+    /** Tiers for tests without tiered topics. */
+    public static final ReplicaTiers NO_TIERS =
+            (partition, image) -> {
+                throw new AssertionError(partition + " is tiered");
             };
 
     private TestReplicas() {}
@@ -75,6 +82,7 @@ public final class TestReplicas {
                 (proposal, answer) -> {},
                 target -> {},
                 FlushObserver.NONE,
-                MemoryPlan.ofThisProcess());
+                MemoryPlan.ofThisProcess(),
+                NO_TIERS);
     }
 }

@@ -40,6 +40,9 @@ final class ConfigChange {
             Map.of("CreateTime", "create", "LogAppendTime", "append");
     private static final String MESSAGE_BYTES = TopicSetting.MAX_MESSAGE_BYTES.key();
     private static final int MAX_MESSAGE_BYTES = 1 << 27;
+    private static final String TIERED = TopicSetting.REMOTE_STORAGE_ENABLE.key();
+    private static final String DELETE_ON_DISABLE = "remote.log.delete.on.disable";
+    private static final String COPY_DISABLE = "remote.log.copy.disable";
 
     /** Step that fills a change from a request. */
     interface Edit {
@@ -50,6 +53,7 @@ final class ConfigChange {
     private final Map<String, String> values = new HashMap<>();
     private final Set<String> removed = new HashSet<>();
     private String askedMessageBytes = "";
+    private TopicDescription present = TopicDescription.getDefaultInstance(); // of a new topic
 
     ConfigChange(WatchTopicsResponse cluster) {
         this.featureLevel = Math.max(FeatureLevel.MIN, cluster.getFeatureLevel());
@@ -83,6 +87,7 @@ final class ConfigChange {
 
     private CompletableFuture<AlterTopicConfigResponse> alter(
             Caller caller, TopicDescription before, boolean validateOnly, Edit edit) {
+        present = before;
         try {
             edit.apply(this, before);
         } catch (RefusedException e) {
@@ -110,6 +115,10 @@ final class ConfigChange {
      * its limit.
      */
     <R> CompletableFuture<R> send(Function<Map<String, String>, CompletableFuture<R>> call) {
+        Optional<String> problem = problemWithTiering();
+        if (problem.isPresent()) {
+            return failedFuture(TopicConfigs.refused(problem.get()));
+        }
         return call.apply(values)
                 .exceptionallyCompose(
                         thrown -> {
@@ -121,6 +130,32 @@ final class ConfigChange {
                             limitMessages(failure.metadata().get("limit"));
                             return call.apply(values);
                         });
+    }
+
+    /**
+     * Applies Kafka's rules for ending the uploads (KIP-950). Without the first one, an
+     * AlterConfigs that only omits the setting would delete the topic's objects.
+     */
+    private Optional<String> problemWithTiering() {
+        if (!willBeTrue(TIERED)) {
+            return present.getTierId().isEmpty()
+                            || willBeTrue(InertSettings.PREFIX + DELETE_ON_DISABLE)
+                    ? Optional.empty()
+                    : Optional.of(
+                            "turning %s off deletes the topic's objects in the store. To do that, also set %s=true"
+                                    .formatted(TIERED, DELETE_ON_DISABLE));
+        }
+        return willBeTrue(InertSettings.PREFIX + COPY_DISABLE)
+                ? Optional.of(
+                        "Taffrail does not support %s=true for a tiered topic"
+                                .formatted(COPY_DISABLE))
+                : Optional.empty();
+    }
+
+    private boolean willBeTrue(String own) {
+        return values.getOrDefault(
+                        own, removed.contains(own) ? "" : TopicConfigs.valueOf(present, own))
+                .equals("true");
     }
 
     /** Sets one of Kafka's settings. The value may be null. */
@@ -136,8 +171,7 @@ final class ConfigChange {
             setInert(inert.get(), value);
         } else if (name.equals(TopicConfigs.TIMESTAMP_TYPE)) {
             values.put(ownName(name), TIMESTAMPS.getOrDefault(value, value));
-        } else if (isKnown(name)
-                || !value.equals(TopicSetting.named(name).orElseThrow().builtIn())) {
+        } else if (isKnown(name) || !isDefault(name, value)) {
             values.put(name, value);
         }
         if (name.equals(MESSAGE_BYTES)) {
@@ -146,6 +180,16 @@ final class ConfigChange {
                 limitMessages(Integer.toString(MAX_MESSAGE_BYTES));
             }
         }
+    }
+
+    /**
+     * Returns whether a value is the default here or in Kafka, so that a cluster without the
+     * setting can omit it.
+     */
+    private static boolean isDefault(String name, String value) {
+        TopicSetting setting = TopicSetting.named(name).orElseThrow();
+        return value.equals(setting.builtIn())
+                || (setting == TopicSetting.LOCAL_RETENTION_MS && value.equals("-2"));
     }
 
     private void setInert(InertSetting setting, String value) throws RefusedException {

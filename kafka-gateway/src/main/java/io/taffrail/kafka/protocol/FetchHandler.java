@@ -261,6 +261,13 @@ final class FetchHandler {
                     PlainText.line(wish.partition().topic()),
                     failure.message());
         }
+        if (failure.error() == LogError.READ_FAILED && LOG_LINES.tryAcquire()) {
+            LOG.warn(
+                    "a consumer waits, because partition {} of {} cannot be read: {}. See 'taffrail cluster health'",
+                    wish.partition().number(),
+                    PlainText.line(wish.partition().topic()),
+                    PlainText.line(failure.message()));
+        }
         return KafkaErrors.ofRead(failure);
     }
 }

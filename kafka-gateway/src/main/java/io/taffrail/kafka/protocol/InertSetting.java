@@ -48,9 +48,6 @@ record InertSetting(String name, String builtIn, String allowed) {
                     new InertSetting("remote.copy.lag.ms", "0", "-?" + NUMBER),
                     new InertSetting("errors.deadletterqueue.group.enable", "false", "false"),
                     new InertSetting("max.decompressed.message.bytes", "2147483639", "2147483639"),
-                    new InertSetting("remote.storage.enable", "false", "false"),
-                    new InertSetting("local.retention.bytes", "-2", "-2"),
-                    new InertSetting("local.retention.ms", "-2", "-2"),
                     new InertSetting("message.timestamp.before.max.ms", NEVER, NEVER),
                     new InertSetting("message.timestamp.difference.max.ms", NEVER, NEVER));
 

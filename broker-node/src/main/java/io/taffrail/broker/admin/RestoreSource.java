@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.config.TopicSetting;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.Tiers;
+import io.taffrail.tier.bucket.Bucket;
+import io.taffrail.tier.bucket.StoredTopic;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Decisions on what a restore takes from the store (S14). Pure. Refusals are thrown for the client.
+ */
+final class RestoreSource {
+    private static final int NAMED = 5;
+
+    private RestoreSource() {}
+
+    /** Returns the tier to restore. It never guesses between two. */
+    static Bucket.Folder choose(
+            Bucket.Contents contents,
+            String topic,
+            Optional<TierId> asked,
+            Tiers tiers,
+            String location) {
+        Optional<TierId> unreadable =
+                contents.unreadable().keySet().stream()
+                        .filter(
+                                id ->
+                                        asked.map(id::equals)
+                                                .orElse(!tiers.retired().containsKey(id)))
+                        .findFirst();
+        if (unreadable.isPresent()) {
+            throw StoreAdmission.refusal(
+                    "the tier %s cannot be read, and may be the topic's: %s. To restore another tier, name it; 'taffrail tier list' shows them"
+                            .formatted(
+                                    unreadable.get(), contents.unreadable().get(unreadable.get())));
+        }
+        Optional<TierId> successor = asked.flatMap(contents::successorOf);
+        if (successor.isPresent()) {
+            throw StoreAdmission.refusal(
+                    "the tier %s was taken over by %s, which may have deleted its objects: restore that one"
+                            .formatted(asked.get(), successor.get()));
+        }
+        List<Bucket.Folder> found =
+                contents.readable().stream()
+                        .filter(
+                                folder ->
+                                        folder.topic().equals(topic)
+                                                && asked.map(folder.tier().tierId()::equals)
+                                                        .orElse(true))
+                        .filter(
+                                folder ->
+                                        !tiers.retired().containsKey(folder.tier().tierId())
+                                                && contents.successorOf(folder.tier().tierId())
+                                                        .isEmpty())
+                        .toList();
+        if (found.isEmpty()) {
+            throw StatusTranslator.toException(
+                    LogFailure.of(
+                            LogError.UNKNOWN_TOPIC,
+                            "%s has no topic '%s'%s: 'taffrail tier list' shows its topics"
+                                    .formatted(
+                                            location,
+                                            topic,
+                                            asked.map(id -> " in the tier " + id).orElse(""))));
+        }
+        if (found.size() > 1) {
+            throw StoreAdmission.refusal(
+                    "%s has %d topics '%s', in the tiers %s. Compare them with 'taffrail tier list', and name one with --tier"
+                            .formatted(
+                                    location,
+                                    found.size(),
+                                    topic,
+                                    found.stream()
+                                            .limit(NAMED)
+                                            .map(folder -> folder.tier().tierId().toString())
+                                            .collect(Collectors.joining(", "))));
+        }
+        return found.get(0);
+    }
+
+    /** Refuses a topic that would come back with fewer records than the store has. */
+    static void requireWhole(
+            StoredTopic topic, Map<String, String> overrides, boolean acceptsLoss, long nowMs) {
+        for (StoredTopic.Partition partition : topic.partitions()) {
+            if (partition.failure().isPresent()) {
+                throw StoreAdmission.refusal(
+                        "partition %d cannot be restored: %s. Put that object back, or delete it and give --accept-loss"
+                                .formatted(partition.partition(), partition.failure().get()));
+            }
+            if (partition.loss().isPresent() && !acceptsLoss) {
+                throw StoreAdmission.refusal(
+                        "partition %d cannot be restored whole: %s. 'taffrail tier verify' shows all such objects. Put them back, or give --accept-loss"
+                                .formatted(partition.partition(), partition.loss().get()));
+            }
+        }
+        String setting = TopicSetting.RETENTION_MS.key();
+        long retentionMs = Long.parseLong(topic.configs().getOrDefault(setting, "-1"));
+        long oldestMs =
+                topic.partitions().stream()
+                        .mapToLong(each -> each.expiryTimeMs().orElse(nowMs))
+                        .min()
+                        .orElse(nowMs);
+        if (!overrides.containsKey(setting) && retentionMs >= 0 && nowMs - oldestMs > retentionMs) {
+            throw StoreAdmission.refusal(
+                    ("the oldest records of '%s' are from %s, so its %s of %d would delete them at once."
+                                    + " Restore it with --config %s=-1 to keep them, or with --config %s=%d to let them expire")
+                            .formatted(
+                                    topic.name(),
+                                    Instant.ofEpochMilli(oldestMs),
+                                    setting,
+                                    retentionMs,
+                                    setting,
+                                    setting,
+                                    retentionMs));
+        }
+    }
+}

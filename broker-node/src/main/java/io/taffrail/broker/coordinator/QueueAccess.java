@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Way from any broker to the coordinators of queues. Thread-safe. Futures fail with a {@link
+ * StatusRuntimeException}.
+ */
+public interface QueueAccess {
+    /** Creates the topic of the coordinators, unless it exists. */
+    CompletableFuture<Void> createTopic();
+
+    /**
+     * Asks the coordinator of a partition. Completes with empty if the cluster has no coordinators
+     * yet.
+     */
+    CompletableFuture<Optional<QueueResponse>> ask(int partition, QueueRequest request);
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.model.cluster.MetadataImage;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/**
+ * Coordinator of the work queues of one partition of {@code __groups}. It shares the log and the
+ * loop of the groups. Belongs to the coordinators' thread, except for {@link #answer}.
+ */
+public interface QueueCoordinator extends CoordinatorLoop.Part {
+    /** Reader of one log, which may use another thread until {@link #begin}. */
+    interface Loader {
+        /** Takes the next record that belongs to no group. An empty value deletes its key. */
+        void add(ByteBuffer key, Optional<ByteBuffer> value);
+
+        /** Called after the last record. */
+        void complete() throws IOException;
+
+        /**
+         * Returns the queues that were read.
+         *
+         * @param lastGrant last grant of a coordinator that has failed in the same epoch, or 0
+         */
+        QueueCoordinator begin(CoordinatorLoop loop, long lastGrant);
+    }
+
+    /**
+     * Answers a request. Fails with a {@link StatusRuntimeException}. From any thread.
+     *
+     * @param isGroup tells on the coordinators' thread whether a group has a name
+     */
+    CompletableFuture<QueueResponse> answer(QueueRequest request, Predicate<String> isGroup);
+
+    boolean has(String queue);
+
+    /** Does what depends on time. Called several times per second. */
+    void tick();
+
+    /**
+     * Follows the partitions of the queues' topics.
+     *
+     * @param confirmed whether the controllers have confirmed that the missing topics are deleted
+     *     (G10)
+     */
+    void follow(MetadataImage image, boolean confirmed);
+
+    long lastGrant();
+}

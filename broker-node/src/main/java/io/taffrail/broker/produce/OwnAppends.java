@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.produce;
+
+import com.google.rpc.Status;
+import io.taffrail.api.RecordBatchTranslator;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.ProduceRequest;
+import io.taffrail.broker.forward.ForwardOutcome;
+import io.taffrail.broker.forward.ForwardedAck;
+import io.taffrail.broker.replication.AppendTicket;
+import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.trace.TraceContext;
+import io.taffrail.model.Acks;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.batch.ProducedBatch;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Appends of this broker itself, to any partition and with {@code ACKS_ALL}. Thread-safe. */
+public final class OwnAppends {
+    private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    private final ProduceServices services;
+    private final OpenWrites writes;
+
+    OwnAppends(ProduceServices services, OpenWrites writes) {
+        this.services = services;
+        this.writes = writes;
+    }
+
+    /** Appends a batch once. Completes with empty when it is committed, or else with the reason. */
+    public CompletableFuture<Optional<LogFailure>> append(
+            PartitionQuery partition, ProducedBatch batch) {
+        return services.partitions()
+                .find(partition)
+                .thenCompose(
+                        found -> {
+                            if (found instanceof PartitionLookup.Here here) {
+                                return writes.append(() -> append(here.leader(), batch))
+                                        .orElseGet(
+                                                () ->
+                                                        failed(
+                                                                LogFailure.of(
+                                                                        LogError.SHUTTING_DOWN,
+                                                                        "this broker is stopping")));
+                            }
+                            return found instanceof PartitionLookup.Elsewhere leader
+                                    ? forward(leader, batch)
+                                    : failed(((PartitionLookup.Failed) found).failure());
+                        });
+    }
+
+    private static CompletableFuture<Optional<LogFailure>> append(
+            PartitionLeader leader, ProducedBatch batch) {
+        return leader.submit(List.of(batch), OptionalLong.empty(), Acks.ALL, TIMEOUT, () -> true)
+                .thenCompose(
+                        ticket ->
+                                ticket instanceof AppendTicket.Refused refused
+                                        ? failed(refused.failure())
+                                        : ((AppendTicket.Accepted) ticket).acknowledged());
+    }
+
+    private CompletableFuture<Optional<LogFailure>> forward(
+            PartitionLookup.Elsewhere leader, ProducedBatch batch) {
+        ProduceRequest.Builder request =
+                ProduceRequest.newBuilder().addBatches(RecordBatchTranslator.toProto(batch));
+        request.getOpenBuilder()
+                .setAcks(io.taffrail.api.v1.Acks.ACKS_ALL)
+                .setTimeoutMs((int) TIMEOUT.toMillis());
+        return services.forwarding()
+                .append(request.build(), TraceContext.NONE, leader)
+                .thenApply(
+                        outcome ->
+                                outcome instanceof ForwardOutcome.Failed<ForwardedAck> failed
+                                        ? Optional.of(failure(failed.why()))
+                                        : Optional.empty());
+    }
+
+    private static LogFailure failure(Status why) {
+        return StatusTranslator.fromStatus(why)
+                .orElseGet(() -> LogFailure.of(LogError.LEADER_UNKNOWN, why.getMessage()));
+    }
+
+    private static CompletableFuture<Optional<LogFailure>> failed(LogFailure why) {
+        return CompletableFuture.completedFuture(Optional.of(why));
+    }
+}

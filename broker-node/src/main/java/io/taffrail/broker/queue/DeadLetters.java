@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.taffrail.api.BoundedText;
+import io.taffrail.api.HeaderTranslator;
+import io.taffrail.api.v1.ConsumedRecord;
+import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.task.DeadLetter;
+import io.taffrail.broker.task.QueueSettings;
+import io.taffrail.broker.task.TaskId;
+import io.taffrail.model.Clock;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.model.batch.RecordHeader;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
+
+/**
+ * Writer of dead letters, with the headers that the client packages write too (Q10). Thread-safe.
+ */
+final class DeadLetters {
+    /** Header with the name of the queue. */
+    static final String QUEUE = "taffrail-origin-group";
+
+    /** Upper bound for what the headers add to a record. */
+    static final int HEADER_BYTES = 2 << 10;
+
+    private static final int MAX_ERROR_BYTES = 1_000;
+
+    private final ClusterView cluster;
+    private final BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<Optional<LogFailure>>>
+            appends;
+    private final Executor workers;
+    private final Clock clock;
+
+    /**
+     * @param failure reason why the letter is not known to be stored
+     */
+    record Result(TaskId id, Optional<LogFailure> failure) {}
+
+    DeadLetters(
+            ClusterView cluster,
+            BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<Optional<LogFailure>>>
+                    appends,
+            Executor workers,
+            Clock clock) {
+        this.cluster = cluster;
+        this.appends = appends;
+        this.workers = workers;
+        this.clock = clock;
+    }
+
+    /**
+     * Appends letters to the first partition of the dead topic, so that they keep their order.
+     * Never fails.
+     */
+    CompletableFuture<List<Result>> store(
+            String queue, QueueSettings settings, List<DeadLetter> letters) {
+        if (cluster.image().topic(settings.deadTopic()).isEmpty()) {
+            String why = "topic %s does not exist: create it, or run 'taffrail queue alter'";
+            return refused(
+                    letters,
+                    LogFailure.of(LogError.UNKNOWN_TOPIC, why.formatted(settings.deadTopic())));
+        }
+        return store(queue, settings, letters, Compression.NONE);
+    }
+
+    /**
+     * Splits a batch that is too large. A single record is compressed then, as its producer may
+     * have done.
+     */
+    private CompletableFuture<List<Result>> store(
+            String queue, QueueSettings settings, List<DeadLetter> letters, Compression codec) {
+        PartitionQuery partition =
+                new PartitionQuery(settings.deadTopic(), 0, Optional.empty(), OptionalInt.empty());
+        return CompletableFuture.completedFuture(letters)
+                .thenComposeAsync(
+                        same -> appends.apply(partition, batch(queue, settings, letters, codec)),
+                        workers)
+                .exceptionally(thrown -> Optional.of(Failures.of(thrown)))
+                .thenCompose(
+                        failure -> {
+                            if (failure.filter(why -> why.error() == LogError.BATCH_TOO_LARGE)
+                                    .isEmpty()) {
+                                return CompletableFuture.completedFuture(results(letters, failure));
+                            }
+                            if (letters.size() > 1) {
+                                return storeHalves(queue, settings, letters);
+                            }
+                            if (codec == Compression.NONE) {
+                                return store(queue, settings, letters, Compression.ZSTD);
+                            }
+                            return refused(letters, tooLarge(settings));
+                        });
+    }
+
+    private static LogFailure tooLarge(QueueSettings settings) {
+        return LogFailure.of(
+                LogError.BATCH_TOO_LARGE,
+                "one is too large: raise max.message.bytes of topic " + settings.deadTopic());
+    }
+
+    private CompletableFuture<List<Result>> storeHalves(
+            String queue, QueueSettings settings, List<DeadLetter> letters) {
+        int half = letters.size() / 2;
+        List<DeadLetter> rest = letters.subList(half, letters.size());
+        CompletableFuture<List<Result>> first =
+                store(queue, settings, letters.subList(0, half), Compression.NONE);
+        return first.thenCompose(stored -> store(queue, settings, rest, Compression.NONE))
+                .thenCombine(
+                        first,
+                        (later, earlier) ->
+                                Stream.concat(earlier.stream(), later.stream()).toList());
+    }
+
+    private static CompletableFuture<List<Result>> refused(
+            List<DeadLetter> letters, LogFailure why) {
+        return CompletableFuture.completedFuture(results(letters, Optional.of(why)));
+    }
+
+    private static List<Result> results(List<DeadLetter> letters, Optional<LogFailure> failure) {
+        return letters.stream().map(letter -> new Result(letter.id(), failure)).toList();
+    }
+
+    private ProducedBatch batch(
+            String queue, QueueSettings settings, List<DeadLetter> letters, Compression codec) {
+        RecordBatchBuilder batch = new RecordBatchBuilder(codec);
+        for (DeadLetter letter : letters) {
+            ConsumedRecord record = TaskContent.of(letter.record()).record();
+            Map<String, Object> added = headers(queue, settings, letter);
+            List<RecordHeader> headers =
+                    new ArrayList<>(HeaderTranslator.toModel(record.getHeadersList()));
+            headers.removeIf(header -> added.containsKey(header.key()));
+            added.forEach(
+                    (key, value) ->
+                            headers.add(RecordHeader.of(key, value.toString().getBytes(UTF_8))));
+            batch.append(
+                    clock.wallMs(),
+                    record.hasKey() ? record.getKey().asReadOnlyByteBuffer() : null,
+                    record.hasValue() ? record.getValue().asReadOnlyByteBuffer() : null,
+                    headers);
+        }
+        return batch.build();
+    }
+
+    /**
+     * Returns the headers to add. A record that dies again after a redrive keeps its first origin.
+     */
+    private static Map<String, Object> headers(
+            String queue, QueueSettings settings, DeadLetter letter) {
+        TaskContent content = TaskContent.of(letter.record());
+        Map<String, Object> headers = new LinkedHashMap<>();
+        if (!content.topic().equals(settings.deadTopic())) {
+            headers.put("taffrail-origin-topic", content.topic());
+            headers.put("taffrail-origin-partition", letter.id().partition().partition());
+            headers.put("taffrail-origin-offset", letter.id().offset());
+            headers.put("taffrail-origin-timestamp", content.record().getTimestampMs());
+            headers.put(QUEUE, queue);
+        }
+        headers.put("taffrail-attempts", letter.attempts());
+        headers.put("taffrail-error", BoundedText.cut(letter.error(), MAX_ERROR_BYTES));
+        return headers;
+    }
+}

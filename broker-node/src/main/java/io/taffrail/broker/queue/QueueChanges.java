@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import io.taffrail.api.internal.v1.QueuePositions;
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.api.internal.v1.StoreQueue;
+import io.taffrail.api.v1.PutMode;
+import io.taffrail.api.v1.PutQueueResponse;
+import io.taffrail.api.v1.QueueReset;
+import io.taffrail.api.v1.RedriveResponse;
+import io.taffrail.api.v1.ResetQueueResponse;
+import io.taffrail.broker.coordinator.GroupTranslator;
+import io.taffrail.broker.group.Moment;
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.task.QueueFigures;
+import io.taffrail.broker.task.QueueSettings;
+import io.taffrail.broker.task.Queues;
+import io.taffrail.broker.task.TaskQueue;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.MetadataImage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/** Changes that operators make to the queues of a coordinator, on its thread. */
+final class QueueChanges {
+    private static final Duration METADATA_AT_MOST = Duration.ofSeconds(3);
+
+    private QueueChanges() {}
+
+    /**
+     * Completes when this broker knows the partitions of a request, because a queue drops those
+     * that it does not know. From any thread.
+     */
+    static CompletableFuture<Void> awaitTopics(QueueRequest request, ClusterView cluster) {
+        List<PartitionId> named =
+                Stream.of(
+                                request.getPut().getStarts(),
+                                request.getPut().getDeadEnds(),
+                                request.getReset(),
+                                request.getRedrive().getEnds())
+                        .flatMap(positions -> toModel(positions).keySet().stream())
+                        .toList();
+        Predicate<MetadataImage> knows =
+                image ->
+                        named.stream()
+                                .allMatch(
+                                        id ->
+                                                image.partition(id.topicId(), id.partition())
+                                                        .isPresent());
+        return cluster.await(knows, METADATA_AT_MOST)
+                .thenCompose(
+                        image ->
+                                knows.test(image)
+                                        ? CompletableFuture.completedFuture(null)
+                                        : Failures.future(
+                                                LogFailure.of(
+                                                        LogError.LEADER_UNKNOWN,
+                                                        "the queue's coordinator does not know the topic yet")));
+    }
+
+    static QueueResponse apply(
+            Queues queues, QueueRequest request, Predicate<String> isGroup, Moment now)
+            throws RefusedException {
+        QueueResponse.Builder response = QueueResponse.newBuilder();
+        if (request.hasPut()) {
+            response.setPut(put(queues, request, isGroup, now));
+        } else if (request.hasReset()) {
+            response.setReset(reset(find(queues, request.getQueue()), request));
+        } else if (request.hasRedrive()) {
+            response.setRedrive(redrive(find(queues, request.getQueue()), request));
+        } else {
+            require(queues.delete(request.getQueue(), request.getValidateOnly()));
+        }
+        return response.build();
+    }
+
+    private static PutQueueResponse put(
+            Queues queues, QueueRequest request, Predicate<String> isGroup, Moment now)
+            throws RefusedException {
+        String name = request.getQueue();
+        StoreQueue put = request.getPut();
+        QueueSettings wanted = QueueRules.toModel(name, put.getSettings());
+        Optional<TaskQueue> present =
+                put.getMode() == PutMode.PUT_MODE_ALTER
+                        ? Optional.of(find(queues, name))
+                        : queues.find(name);
+        PutQueueResponse.Builder response =
+                PutQueueResponse.newBuilder()
+                        .setQueue(name)
+                        .setSettings(QueueRules.toProto(wanted));
+        if (present.isPresent()) {
+            if (put.getMode() == PutMode.PUT_MODE_CREATE
+                    && !present.get().settings().equals(wanted)) {
+                throw new RefusedException(
+                        LogFailure.of(
+                                LogError.INVALID_CONFIG,
+                                "queue %s exists with other settings: alter it, or choose another name"
+                                        .formatted(name)));
+            }
+            require(present.get().refusalOf(wanted));
+            response.setPrevious(QueueRules.toProto(present.get().settings()));
+        } else if (isGroup.test(name)) {
+            throw new RefusedException(
+                    LogFailure.of(
+                            LogError.WRONG_GROUP_KIND,
+                            "a consumer group has the name %s: delete it, or choose another name"
+                                    .formatted(name)));
+        }
+        if (!request.getValidateOnly()) {
+            require(
+                    queues.put(
+                            name,
+                            wanted,
+                            toModel(put.getStarts()),
+                            toModel(put.getDeadEnds()),
+                            now));
+        }
+        return response.build();
+    }
+
+    private static ResetQueueResponse reset(TaskQueue queue, QueueRequest request)
+            throws RefusedException {
+        ResetQueueResponse.Builder response = ResetQueueResponse.newBuilder();
+        SortedMap<PartitionId, LogPosition> targets = toModel(request.getReset());
+        for (QueueFigures.Partition before : partitions(queue, targets.keySet())) {
+            LogPosition target = targets.get(before.id());
+            response.addPartitions(
+                    QueueReset.newBuilder()
+                            .setPartition(before.id().partition())
+                            .setPreviousOffset(before.cursor().position().offset())
+                            .setOffset(target.offset())
+                            .setDroppedCount(before.open()));
+            if (!request.getValidateOnly()) {
+                queue.reset(before.id(), target);
+            }
+        }
+        if (!request.getValidateOnly()) {
+            queue.endRedrive();
+        }
+        return response.build();
+    }
+
+    private static RedriveResponse redrive(TaskQueue queue, QueueRequest request)
+            throws RefusedException {
+        SortedMap<PartitionId, LogPosition> starts = toModel(request.getRedrive().getStarts());
+        SortedMap<PartitionId, LogPosition> ends = toModel(request.getRedrive().getEnds());
+        long count = 0;
+        for (QueueFigures.Partition before : partitions(queue, ends.keySet())) {
+            long end = ends.get(before.id()).offset();
+            count +=
+                    Math.max(
+                            0,
+                            end
+                                    - Math.max(
+                                            before.cursor().limit().orElse(end),
+                                            starts.get(before.id()).offset()));
+            if (!request.getValidateOnly()) {
+                queue.onLogStart(before.id(), starts.get(before.id()).offset());
+                queue.redrive(before.id(), end);
+            }
+        }
+        return RedriveResponse.newBuilder().setDeadLetterCount(count).build();
+    }
+
+    /** Returns the progress in partitions, all of which the queue must have. */
+    private static List<QueueFigures.Partition> partitions(TaskQueue queue, Set<PartitionId> wanted)
+            throws RefusedException {
+        List<QueueFigures.Partition> found =
+                queue.partitions().stream().filter(each -> wanted.contains(each.id())).toList();
+        if (found.size() < wanted.size()) {
+            throw new RefusedException(
+                    LogFailure.of(
+                            LogError.LEADER_UNKNOWN,
+                            "the queue does not read all partitions of the topic yet"));
+        }
+        return found;
+    }
+
+    private static SortedMap<PartitionId, LogPosition> toModel(QueuePositions positions) {
+        SortedMap<PartitionId, LogPosition> model = new TreeMap<>();
+        for (int i = 0; i < positions.getPositionsCount(); i++) {
+            model.put(
+                    new PartitionId(TopicId.parse(positions.getTopicId()), i),
+                    GroupTranslator.toModel(positions.getPositions(i)));
+        }
+        return model;
+    }
+
+    static TaskQueue find(Queues queues, String name) throws RefusedException {
+        return queues.find(name).orElseThrow(() -> new RefusedException(Queues.unknown(name)));
+    }
+
+    static void require(Optional<LogFailure> refusal) throws RefusedException {
+        if (refusal.isPresent()) {
+            throw new RefusedException(refusal.get());
+        }
+    }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import io.taffrail.api.v1.DescribeQueueResponse;
+import io.taffrail.api.v1.QueueDescription;
+import io.taffrail.api.v1.QueuePartition;
+import io.taffrail.broker.task.QueueFigures;
+import io.taffrail.broker.task.QueueSettings;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.config.TopicDefaults;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BinaryOperator;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Descriptions of queues, from their figures and from the answers of their partitions' leaders. */
+record QueueDescriptions(
+        MetadataImage image, TopicDefaults defaults, SurveyAnswers answers, long nowMs) {
+    DescribeQueueResponse of(String name, QueueFigures figures) {
+        QueueSettings settings = figures.entry().settings();
+        QueueDescription.Builder queue =
+                QueueDescription.newBuilder()
+                        .setQueue(name)
+                        .setSettings(QueueRules.toProto(settings))
+                        .setWorkerCount(figures.workers())
+                        .setWaitingCount(figures.waiting())
+                        .setDelayedCount(figures.delayed())
+                        .setHeldCount(figures.held())
+                        .setDyingCount(figures.dying())
+                        .setDeadTotal(figures.entry().dead())
+                        .setExpiredTotal(figures.entry().expired())
+                        .setProblem(problem(settings).or(figures::obstacle).orElse(""));
+        List<QueueFigures.Partition> partitions =
+                figures.partitions().stream()
+                        .filter(each -> image.topic(each.id().topicId()).isPresent())
+                        .sorted(Comparator.comparing(each -> each.cursor().limit().isPresent()))
+                        .toList();
+        total(partitions, answers::unread, Long::sum).ifPresent(queue::setUnreadCount);
+        total(partitions, this::deadLetters, Long::sum).ifPresent(queue::setDeadLetterCount);
+        total(partitions, each -> answers.ageMs(each, nowMs), Math::max)
+                .ifPresent(queue::setOldestAgeMs);
+        return DescribeQueueResponse.newBuilder()
+                .setQueue(queue)
+                .addAllPartitions(partitions.stream().map(this::of).toList())
+                .build();
+    }
+
+    QueueReports.Report report(QueueDescription queue) {
+        return new QueueReports.Report(
+                queue,
+                image.topic(queue.getSettings().getTopic())
+                        .map(topic -> QueueTopics.retentionMs(topic, defaults))
+                        .orElse(OptionalLong.empty()));
+    }
+
+    /** Combines a figure of all partitions. Returns empty if it is unknown for one. */
+    private static Optional<Long> total(
+            List<QueueFigures.Partition> partitions,
+            Function<QueueFigures.Partition, Optional<Long>> figure,
+            BinaryOperator<Long> combine) {
+        Optional<Long> total = Optional.of(0L);
+        for (QueueFigures.Partition partition : partitions) {
+            total =
+                    total.flatMap(
+                            before ->
+                                    figure.apply(partition)
+                                            .map(value -> combine.apply(before, value)));
+        }
+        return total;
+    }
+
+    private Optional<Long> deadLetters(QueueFigures.Partition partition) {
+        if (partition.cursor().limit().isEmpty()) {
+            return Optional.of(0L);
+        }
+        return answers.end(partition).map(end -> Math.max(0, end - redriveOffset(partition)));
+    }
+
+    /**
+     * Returns the first offset that no redrive has covered. The cursor is beyond the limit after a
+     * deletion of records.
+     */
+    private static long redriveOffset(QueueFigures.Partition partition) {
+        return Math.max(
+                partition.cursor().limit().orElseThrow(), partition.cursor().position().offset());
+    }
+
+    private QueuePartition of(QueueFigures.Partition partition) {
+        QueuePartition.Builder described =
+                QueuePartition.newBuilder()
+                        .setTopic(
+                                image.topic(partition.id().topicId()).orElseThrow().topic().name())
+                        .setPartition(partition.id().partition())
+                        .setUnfinishedOffset(partition.unfinishedOffset())
+                        .setNextOffset(partition.cursor().position().offset())
+                        .setOpenCount(partition.open());
+        answers.end(partition).ifPresent(described::setEndOffset);
+        partition
+                .cursor()
+                .limit()
+                .ifPresent(limit -> described.setRedriveOffset(redriveOffset(partition)));
+        return described.build();
+    }
+
+    /** Returns what has happened to the two topics since the queue was created. */
+    private Optional<String> problem(QueueSettings settings) {
+        if (image.topic(settings.topic()).isEmpty()) {
+            return Optional.of(
+                    "its topic %s does not exist: create it, or delete the queue"
+                            .formatted(settings.topic()));
+        }
+        OptionalLong retentionMs =
+                QueueTopics.retentionMs(image.topic(settings.topic()).get(), defaults);
+        if (settings.delayMs() > 0 && settings.delayMs() >= retentionMs.orElse(Long.MAX_VALUE)) {
+            return Optional.of(
+                    "topic %s deletes records before the queue's delay has passed: raise its retention.ms, or lower the delay"
+                            .formatted(settings.topic()));
+        }
+        return Stream.of(settings.topic(), settings.deadTopic())
+                .filter(
+                        name ->
+                                image.topic(name)
+                                        .filter(topic -> QueueTopics.isCompacted(topic, defaults))
+                                        .isPresent())
+                .findFirst()
+                .map(
+                        "topic %s is compacted, which deletes records that are not finished: set its cleanup.policy to delete"
+                                ::formatted);
+    }
+}

@@ -1,0 +1,211 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import io.taffrail.api.internal.v1.AdministerRequest;
+import io.taffrail.api.internal.v1.AdministerResponse;
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.api.internal.v1.StoreQueue;
+import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.CreateTopicRequest;
+import io.taffrail.api.v1.PutMode;
+import io.taffrail.api.v1.PutQueueRequest;
+import io.taffrail.api.v1.PutQueueResponse;
+import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.task.QueueSettings;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.config.TopicSetting;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/**
+ * QueueService.PutQueue: checks the topics, creates the dead one, and looks up the start.
+ * Thread-safe.
+ */
+final class QueuePuts {
+    private static final Duration AT_MOST = Duration.ofSeconds(10);
+    private static final StartPosition LATEST =
+            StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_LATEST).build();
+
+    private final QueueRouter router;
+    private final TopicPositions topics;
+    private final QueueService.Environment environment;
+
+    QueuePuts(QueueRouter router, TopicPositions topics, QueueService.Environment environment) {
+        this.router = router;
+        this.topics = topics;
+        this.environment = environment;
+    }
+
+    CompletableFuture<PutQueueResponse> put(PutQueueRequest request) throws RefusedException {
+        QueueRules.checkName(request.getQueue());
+        QueueSettings settings = QueueRules.toModel(request.getQueue(), request.getSettings());
+        if (request.hasStart()) {
+            QueueRules.checkStart(request.getStart(), "start");
+        }
+        if (request.getMode() == PutMode.UNRECOGNIZED) {
+            throw RefusedException.invalidArgument("mode", "this broker does not know the value");
+        }
+        router.requireLevel();
+        StoreQueue store =
+                StoreQueue.newBuilder()
+                        .setSettings(QueueRules.toProto(settings))
+                        .setMode(request.getMode())
+                        .build();
+        return topics.find(settings.topic())
+                .thenCompose(
+                        topic ->
+                                Failures.unlessRefused(
+                                        () -> put(request, store, checked(settings, topic))))
+                .thenApply(QueueResponse::getPut);
+    }
+
+    /** Lets the coordinator validate the request first, so that a refusal creates no dead topic. */
+    private CompletableFuture<QueueResponse> put(
+            PutQueueRequest request, StoreQueue store, TopicImage topic) {
+        CompletableFuture<QueueResponse> validated =
+                router.createCoordinators()
+                        .thenCompose(created -> router.askPatiently(question(request, store, true)))
+                        .thenCompose(valid -> requireOwnDeadTopic(store, valid));
+        return request.getValidateOnly()
+                ? validated
+                : validated.thenCompose(
+                        valid -> change(request, store, topic, valid.getPut().hasPrevious()));
+    }
+
+    /**
+     * Refuses a new queue the dead topic of another one, because the figures of both would count
+     * all letters.
+     */
+    private CompletableFuture<QueueResponse> requireOwnDeadTopic(
+            StoreQueue store, QueueResponse valid) {
+        String dead = store.getSettings().getDeadTopic();
+        if (valid.getPut().hasPrevious() || environment.cluster().image().topic(dead).isEmpty()) {
+            return CompletableFuture.completedFuture(valid);
+        }
+        LogFailure taken =
+                LogFailure.of(
+                        LogError.INVALID_CONFIG,
+                        "%s is the dead topic of another queue: choose another one"
+                                .formatted(dead));
+        return router.askAll(QueueRequest.newBuilder().setUseOfDeadTopic(dead).build())
+                .thenCompose(
+                        answers ->
+                                answers.stream()
+                                                .flatMap(Optional::stream)
+                                                .anyMatch(QueueResponse::getIsUsed)
+                                        ? Failures.future(taken)
+                                        : CompletableFuture.completedFuture(valid));
+    }
+
+    private TopicImage checked(QueueSettings settings, TopicImage topic) throws RefusedException {
+        for (TopicImage each :
+                Stream.concat(
+                                Stream.of(topic),
+                                environment.cluster().image().topic(settings.deadTopic()).stream())
+                        .toList()) {
+            if (QueueTopics.isCompacted(each, environment.defaults())) {
+                throw new RefusedException(
+                        LogFailure.of(
+                                LogError.INVALID_CONFIG,
+                                "topic %s is compacted, which would delete records before they are finished"
+                                        .formatted(each.topic().name())));
+            }
+        }
+        OptionalLong retentionMs = QueueTopics.retentionMs(topic, environment.defaults());
+        if (settings.delayMs() > 0 && settings.delayMs() >= retentionMs.orElse(Long.MAX_VALUE)) {
+            throw new RefusedException(
+                    LogFailure.of(
+                            LogError.INVALID_CONFIG,
+                            "delay_ms is %d, but topic %s keeps records only for %d ms (retention.ms)"
+                                    .formatted(
+                                            settings.delayMs(),
+                                            settings.topic(),
+                                            retentionMs.getAsLong())));
+        }
+        return topic;
+    }
+
+    private CompletableFuture<QueueResponse> change(
+            PutQueueRequest request, StoreQueue store, TopicImage topic, boolean exists) {
+        return deadTopic(store.getSettings().getDeadTopic(), topic)
+                .thenCompose(
+                        dead ->
+                                exists
+                                        ? CompletableFuture.completedFuture(ofExisting(store))
+                                        : withStarts(store, request.getStart(), topic, dead))
+                .thenCompose(complete -> router.ask(question(request, complete, false)));
+    }
+
+    /**
+     * Returns a request that cannot create the queue without a start, if it is deleted meanwhile.
+     */
+    private static StoreQueue ofExisting(StoreQueue store) {
+        return store.getMode() == PutMode.PUT_MODE_CREATE
+                ? store
+                : store.toBuilder().setMode(PutMode.PUT_MODE_ALTER).build();
+    }
+
+    private CompletableFuture<StoreQueue> withStarts(
+            StoreQueue store, StartPosition start, TopicImage topic, TopicImage dead) {
+        return topics.find(topic, start)
+                .thenCombine(
+                        topics.find(dead, LATEST),
+                        (starts, ends) ->
+                                store.toBuilder().setStarts(starts).setDeadEnds(ends).build());
+    }
+
+    private static QueueRequest question(
+            PutQueueRequest request, StoreQueue store, boolean validateOnly) {
+        return QueueRequest.newBuilder()
+                .setQueue(request.getQueue())
+                .setPut(store)
+                .setValidateOnly(validateOnly)
+                .build();
+    }
+
+    /**
+     * Returns the dead topic, which is created with room for the headers of a dead letter (Q10).
+     */
+    private CompletableFuture<TopicImage> deadTopic(String name, TopicImage source) {
+        if (environment.cluster().image().topic(name).isPresent()) {
+            return topics.find(name);
+        }
+        long batchBytes =
+                Long.parseLong(
+                                environment
+                                        .defaults()
+                                        .effective(
+                                                source.topic().configs(),
+                                                TopicSetting.MAX_MESSAGE_BYTES)
+                                        .strip())
+                        + DeadLetters.HEADER_BYTES;
+        CreateTopicRequest create =
+                CreateTopicRequest.newBuilder()
+                        .setTopic(name)
+                        .setPartitionCount(1)
+                        .setReplicationFactor(source.topic().replicationFactor())
+                        .putConfigs(
+                                TopicSetting.MAX_MESSAGE_BYTES.key(),
+                                Long.toString(
+                                        Math.min(batchBytes, environment.largestBatchBytes())))
+                        .putConfigs(TopicSetting.CLEANUP_POLICY.key(), "delete")
+                        .build();
+        return environment
+                .controller()
+                .administer(AdministerRequest.newBuilder().setCreateTopic(create).build(), AT_MOST)
+                .exceptionallyCompose(
+                        thrown ->
+                                Failures.of(thrown).error() == LogError.TOPIC_EXISTS
+                                        ? CompletableFuture.completedFuture(
+                                                AdministerResponse.getDefaultInstance())
+                                        : CompletableFuture.failedFuture(thrown))
+                .thenCompose(created -> topics.find(name));
+    }
+}

@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.ByteString;
+import io.taffrail.api.internal.v1.StoredCursor;
+import io.taffrail.api.internal.v1.StoredHolder;
+import io.taffrail.api.internal.v1.StoredOpenTask;
+import io.taffrail.api.internal.v1.StoredPage;
+import io.taffrail.api.internal.v1.StoredQueue;
+import io.taffrail.api.internal.v1.StoredTaskState;
+import io.taffrail.broker.coordinator.GroupTranslator;
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.task.Grant;
+import io.taffrail.broker.task.Holder;
+import io.taffrail.broker.task.QueueRecord;
+import io.taffrail.broker.task.StoredTask;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.batch.RecordBatchBuilder;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Encoding of queues in the topic {@code __groups}. Keys have a fixed layout, because compaction
+ * compares their bytes. Their numbers are big-endian:
+ *
+ * <pre>
+ *   'Q' name                                                        settings and totals
+ *   'C' topic id (16 bytes), partition (4 bytes), name              a cursor
+ *   'T' topic id (16 bytes), partition (4 bytes), page (4), name    open tasks
+ * </pre>
+ */
+final class QueueRecords {
+    private static final byte QUEUE = 'Q';
+    private static final byte CURSOR = 'C';
+    private static final byte TASKS = 'T';
+
+    /** Size of the records at which a batch ends. */
+    private static final int BATCH_BYTES = 1 << 20;
+
+    private QueueRecords() {}
+
+    static List<ProducedBatch> batches(List<QueueRecord> records, long timestampMs) {
+        if (records.isEmpty()) {
+            return List.of();
+        }
+        List<ProducedBatch> batches = new ArrayList<>();
+        RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+        for (QueueRecord record : records) {
+            if (batch.payloadBytes() >= BATCH_BYTES) {
+                batches.add(batch.build());
+                batch.reset();
+            }
+            batch.append(
+                    timestampMs,
+                    key(record),
+                    value(record).map(com.google.protobuf.Message::toByteArray).orElse(null),
+                    List.of());
+        }
+        batches.add(batch.build());
+        return batches;
+    }
+
+    private static byte[] key(QueueRecord record) {
+        byte[] name = record.queue().getBytes(UTF_8);
+        if (record instanceof QueueRecord.OfCursor cursor) {
+            return key(CURSOR, cursor.partition(), name.length).put(name).array();
+        }
+        if (record instanceof QueueRecord.OfPage page) {
+            return key(TASKS, page.partition(), Integer.BYTES + name.length)
+                    .putInt(page.number())
+                    .put(name)
+                    .array();
+        }
+        return ByteBuffer.allocate(1 + name.length).put(QUEUE).put(name).array();
+    }
+
+    private static ByteBuffer key(byte kind, PartitionId partition, int furtherBytes) {
+        ByteBuffer key =
+                ByteBuffer.allocate(1 + TopicId.BYTES + Integer.BYTES + furtherBytes).put(kind);
+        partition.topicId().writeTo(key);
+        return key.putInt(partition.partition());
+    }
+
+    private static Optional<com.google.protobuf.Message> value(QueueRecord record) {
+        if (record instanceof QueueRecord.OfCursor cursor) {
+            return cursor.value().map(QueueRecords::stored);
+        }
+        if (record instanceof QueueRecord.OfPage page) {
+            return page.value().map(QueueRecords::stored);
+        }
+        return ((QueueRecord.OfQueue) record)
+                .value()
+                .map(
+                        entry ->
+                                StoredQueue.newBuilder()
+                                        .setSettings(QueueRules.toProto(entry.settings()))
+                                        .setDead(entry.dead())
+                                        .setExpired(entry.expired())
+                                        .build());
+    }
+
+    private static StoredCursor stored(QueueRecord.Cursor cursor) {
+        StoredCursor.Builder stored =
+                StoredCursor.newBuilder()
+                        .setGenerationEpoch(cursor.generation().epoch())
+                        .setGenerationNumber(cursor.generation().number())
+                        .setPosition(GroupTranslator.toProto(cursor.position()));
+        cursor.limit().ifPresent(stored::setLimit);
+        return stored.build();
+    }
+
+    private static StoredPage stored(QueueRecord.Page page) {
+        StoredPage.Builder stored =
+                StoredPage.newBuilder()
+                        .setGenerationEpoch(page.generation().epoch())
+                        .setGenerationNumber(page.generation().number());
+        List<Holder> holders = new ArrayList<>();
+        for (StoredTask task : page.tasks()) {
+            task.holder().filter(holder -> !holders.contains(holder)).ifPresent(holders::add);
+            stored.addTasks(
+                    StoredOpenTask.newBuilder()
+                            .setOffset(task.offset())
+                            .setLeaderEpoch(task.leaderEpoch())
+                            .setKeyHash(task.keyHash())
+                            .setState(stored(task.state()))
+                            .setAttempts(task.attempts())
+                            .setLosses(task.losses())
+                            .setDueMs(task.dueMs())
+                            .setHolder(task.holder().map(holders::indexOf).orElse(-1) + 1)
+                            .setGrantEpoch(task.grant().epoch())
+                            .setGrantNumber(task.grant().number()));
+        }
+        holders.forEach(
+                holder ->
+                        stored.addHolders(
+                                StoredHolder.newBuilder()
+                                        .setWorkerId(holder.workerId())
+                                        .setPrincipal(holder.principal().orElse(""))));
+        return stored.build();
+    }
+
+    private static StoredTaskState stored(StoredTask.State state) {
+        return switch (state) {
+            case WAITING -> StoredTaskState.STORED_TASK_STATE_UNSPECIFIED;
+            case LAPSED -> StoredTaskState.STORED_TASK_STATE_LAPSED;
+            case HELD -> StoredTaskState.STORED_TASK_STATE_HELD;
+            case DYING -> StoredTaskState.STORED_TASK_STATE_DYING;
+        };
+    }
+
+    /** Reads a record that has a value. Returns empty if a newer version wrote its kind of key. */
+    static Optional<QueueRecord> read(ByteString key, ByteString value) throws IOException {
+        ByteBuffer rest = key.asReadOnlyByteBuffer();
+        byte kind = rest.hasRemaining() ? rest.get() : 0;
+        if (kind == QUEUE) {
+            String name = UTF_8.decode(rest).toString();
+            return Optional.of(
+                    new QueueRecord.OfQueue(
+                            name, Optional.of(entry(name, StoredQueue.parseFrom(value)))));
+        }
+        if (kind != CURSOR && kind != TASKS) {
+            return Optional.empty();
+        }
+        PartitionId partition = new PartitionId(TopicId.read(rest), rest.getInt());
+        if (kind == CURSOR) {
+            return Optional.of(
+                    new QueueRecord.OfCursor(
+                            UTF_8.decode(rest).toString(),
+                            partition,
+                            Optional.of(cursor(StoredCursor.parseFrom(value)))));
+        }
+        int number = rest.getInt();
+        return Optional.of(
+                new QueueRecord.OfPage(
+                        UTF_8.decode(rest).toString(),
+                        partition,
+                        number,
+                        Optional.of(page(StoredPage.parseFrom(value)))));
+    }
+
+    private static QueueRecord.Entry entry(String name, StoredQueue stored) throws IOException {
+        try {
+            return new QueueRecord.Entry(
+                    QueueRules.toModel(name, stored.getSettings()),
+                    stored.getDead(),
+                    stored.getExpired());
+        } catch (RefusedException e) {
+            throw new IOException("the stored settings of queue " + name + " are invalid", e);
+        }
+    }
+
+    private static QueueRecord.Cursor cursor(StoredCursor stored) {
+        return new QueueRecord.Cursor(
+                new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
+                GroupTranslator.toModel(stored.getPosition()),
+                stored.hasLimit() ? OptionalLong.of(stored.getLimit()) : OptionalLong.empty());
+    }
+
+    private static QueueRecord.Page page(StoredPage stored) {
+        List<Optional<Holder>> holders = new ArrayList<>(List.of(Optional.empty()));
+        stored.getHoldersList()
+                .forEach(
+                        holder ->
+                                holders.add(
+                                        Optional.of(
+                                                new Holder(
+                                                        holder.getWorkerId(),
+                                                        GroupTranslator.unlessEmpty(
+                                                                        holder.getPrincipal())
+                                                                .map(String::intern)))));
+        return new QueueRecord.Page(
+                new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
+                stored.getTasksList().stream()
+                        .map(
+                                task ->
+                                        new StoredTask(
+                                                task.getOffset(),
+                                                task.getLeaderEpoch(),
+                                                task.getKeyHash(),
+                                                state(task.getState()),
+                                                task.getAttempts(),
+                                                task.getLosses(),
+                                                task.getDueMs(),
+                                                holders.get(task.getHolder()),
+                                                new Grant(
+                                                        task.getGrantEpoch(),
+                                                        task.getGrantNumber())))
+                        .toList());
+    }
+
+    private static StoredTask.State state(StoredTaskState stored) {
+        return switch (stored) {
+            case STORED_TASK_STATE_UNSPECIFIED, UNRECOGNIZED -> StoredTask.State.WAITING;
+            case STORED_TASK_STATE_LAPSED -> StoredTask.State.LAPSED;
+            case STORED_TASK_STATE_HELD -> StoredTask.State.HELD;
+            case STORED_TASK_STATE_DYING -> StoredTask.State.DYING;
+        };
+    }
+}

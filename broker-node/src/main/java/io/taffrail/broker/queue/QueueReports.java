@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.api.v1.QueueDescription;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Last surveys of the queues that this broker coordinates, for metrics and health. They are a few
+ * seconds old. Thread-safe.
+ */
+public final class QueueReports {
+    private static final int MAX_NOTICES = 10;
+
+    /**
+     * State of one queue.
+     *
+     * @param retentionMs time for which the queue's topic keeps a record, if that is limited
+     */
+    public record Report(QueueDescription queue, OptionalLong retentionMs) {}
+
+    private final Map<QueueSurvey, List<Report>> reports = new ConcurrentHashMap<>();
+    private final long limitBytes;
+    private volatile long usedBytes;
+
+    QueueReports(long limitBytes) {
+        this.limitBytes = limitBytes;
+    }
+
+    void publish(QueueSurvey survey, List<Report> found, long allUsedBytes) {
+        reports.put(survey, found);
+        usedBytes = allUsedBytes;
+    }
+
+    void withdraw(QueueSurvey survey) {
+        reports.remove(survey);
+    }
+
+    /** Returns one report for each queue, in the order of their names. */
+    public List<Report> all() {
+        SortedMap<String, Report> byName = new TreeMap<>();
+        reports.values()
+                .forEach(
+                        found ->
+                                found.forEach(
+                                        report -> byName.put(report.queue.getQueue(), report)));
+        return List.copyOf(byName.values());
+    }
+
+    public long usedBytes() {
+        return reports.isEmpty() ? 0 : usedBytes;
+    }
+
+    public long limitBytes() {
+        return limitBytes;
+    }
+
+    /**
+     * Returns notices for the first queues with a problem. They leave the cluster healthy, because
+     * clients can cause them.
+     */
+    public List<HealthProblem> notices() {
+        return all().stream()
+                .map(Report::queue)
+                .filter(queue -> !queue.getProblem().isEmpty())
+                .limit(MAX_NOTICES)
+                .map(QueueReports::notice)
+                .toList();
+    }
+
+    private static HealthProblem notice(QueueDescription queue) {
+        String advice = "%s. 'taffrail queue describe %s' shows its tasks";
+        return HealthProblem.newBuilder()
+                .setSummary("queue %s is held up".formatted(queue.getQueue()))
+                .setAdvice(advice.formatted(queue.getProblem(), queue.getQueue()))
+                .build();
+    }
+}

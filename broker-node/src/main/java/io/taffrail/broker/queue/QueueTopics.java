@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.config.TopicSetting;
+import java.util.List;
+import java.util.OptionalLong;
+
+/** Settings of topics that matter to queues. */
+final class QueueTopics {
+    private QueueTopics() {}
+
+    static List<PartitionId> partitions(MetadataImage image, String topic) {
+        return image.topic(topic).stream()
+                .flatMap(found -> found.partitions().stream())
+                .map(each -> new PartitionId(each.topicId(), each.partition()))
+                .toList();
+    }
+
+    static boolean isCompacted(TopicImage topic, TopicDefaults defaults) {
+        return defaults.effective(topic.topic().configs(), TopicSetting.CLEANUP_POLICY)
+                .contains("compact");
+    }
+
+    /** Returns the time for which the topic keeps a record, or empty if that is unlimited. */
+    static OptionalLong retentionMs(TopicImage topic, TopicDefaults defaults) {
+        long ms =
+                Long.parseLong(
+                        defaults.effective(topic.topic().configs(), TopicSetting.RETENTION_MS)
+                                .strip());
+        return ms < 0 ? OptionalLong.empty() : OptionalLong.of(ms);
+    }
+}

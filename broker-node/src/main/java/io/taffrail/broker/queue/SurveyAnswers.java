@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.broker.coordinator.LeaderQueries.Question;
+import io.taffrail.broker.task.QueueFigures.Partition;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Answers of leaders to a survey. A figure is empty if its leader did not answer.
+ *
+ * @param committed answers about the records that a queue can read
+ * @param all answers that include open transactions, and the records behind them
+ */
+record SurveyAnswers(Map<Question, OffsetResult> committed, Map<Question, OffsetResult> all) {
+    SurveyAnswers with(SurveyAnswers later) {
+        return new SurveyAnswers(merged(committed, later.committed), merged(all, later.all));
+    }
+
+    private static Map<Question, OffsetResult> merged(
+            Map<Question, OffsetResult> first, Map<Question, OffsetResult> second) {
+        Map<Question, OffsetResult> both = new HashMap<>(first);
+        both.putAll(second);
+        return both;
+    }
+
+    Optional<Long> start(Partition partition) {
+        return offset(committed.get(Question.earliest(partition.id())));
+    }
+
+    Optional<Long> end(Partition partition) {
+        return offset(all.get(Question.latest(partition.id())));
+    }
+
+    private Optional<Long> stableEnd(Partition partition) {
+        return offset(committed.get(Question.latest(partition.id())));
+    }
+
+    private static Optional<Long> offset(OffsetResult result) {
+        return Optional.ofNullable(result)
+                .filter(OffsetResult::hasPosition)
+                .map(found -> found.getPosition().getOffset());
+    }
+
+    /**
+     * Returns the number of offsets from {@code from} up to {@code end} that are to become tasks.
+     */
+    private static long between(Partition partition, long from, long end) {
+        return Math.max(0, Math.min(end, partition.cursor().limit().orElse(end)) - from);
+    }
+
+    /**
+     * Returns the question for the oldest unfinished record that is committed, if there may be one.
+     */
+    Optional<Question> oldest(Partition partition) {
+        return stableEnd(partition)
+                .filter(end -> between(partition, partition.unfinishedOffset(), end) > 0)
+                .map(end -> Question.appendOf(partition.id(), partition.unfinishedOffset()));
+    }
+
+    /**
+     * Returns the question for the first record that waits for an open transaction, if one does.
+     */
+    Optional<Question> firstBlocked(Partition partition) {
+        return stableEnd(partition)
+                .map(stable -> Math.max(stable, partition.cursor().position().offset()))
+                .filter(first -> between(partition, first, end(partition).orElse(first)) > 0)
+                .map(first -> Question.appendOf(partition.id(), first));
+    }
+
+    /** Leaves out a rest that has only the ends of transactions, and aborted records. */
+    Optional<Long> unread(Partition partition) {
+        boolean hasNoRecord =
+                oldest(partition)
+                        .map(committed::get)
+                        .filter(found -> !found.hasError() && !found.hasPosition())
+                        .isPresent();
+        long cursor = partition.cursor().position().offset();
+        return stableEnd(partition)
+                .map(stable -> hasNoRecord ? Math.max(stable, cursor) : cursor)
+                .flatMap(from -> end(partition).map(end -> between(partition, from, end)));
+    }
+
+    Optional<Long> ageMs(Partition partition, long nowMs) {
+        Optional<OffsetResult> found =
+                oldest(partition)
+                        .map(committed::get)
+                        .filter(result -> result.hasError() || result.hasTimestampMs())
+                        .or(() -> firstBlocked(partition).map(all::get));
+        if (stableEnd(partition).isEmpty() || found.filter(OffsetResult::hasError).isPresent()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                found.filter(OffsetResult::hasTimestampMs)
+                        .map(result -> Math.max(0, nowMs - result.getTimestampMs()))
+                        .orElse(0L));
+    }
+}

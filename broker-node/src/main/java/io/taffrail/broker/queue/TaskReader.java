@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import com.google.common.hash.Hashing;
+import com.google.protobuf.ByteString;
+import io.taffrail.api.v1.ConsumedRecord;
+import io.taffrail.api.v1.Isolation;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.ReadResponse;
+import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.coordinator.GroupTranslator;
+import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.task.QueueSettings;
+import io.taffrail.broker.task.Read;
+import io.taffrail.broker.task.TaskRecord;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.config.TopicDefaults;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+
+/**
+ * Reader of records for the queues of this broker. Decodes them off the coordinators' thread.
+ * Thread-safe.
+ */
+final class TaskReader {
+    static final String DELIVER_AT = "taffrail-deliver-at";
+
+    private static final int WAIT_MS = 5_000;
+    private static final Duration CONFIRMATION = Duration.ofSeconds(1);
+    private static final Pattern TIME = Pattern.compile("[0-9]{1,18}");
+
+    private final ClusterView cluster;
+    private final TopicDefaults defaults;
+    private final Function<ReadRequest, CompletableFuture<ReadResponse>> reads;
+
+    /**
+     * @param hasMore whether the partition has further records
+     */
+    record Answer(Read.Result result, boolean hasMore) {}
+
+    TaskReader(
+            ClusterView cluster,
+            TopicDefaults defaults,
+            Function<ReadRequest, CompletableFuture<ReadResponse>> reads) {
+        this.cluster = cluster;
+        this.defaults = defaults;
+        this.reads = reads;
+    }
+
+    /**
+     * Reads once. Never fails. A caller that completes the future ends the read.
+     *
+     * @param isBulk whether a near follower may answer. That saves a transfer, but it learns of new
+     *     records later
+     */
+    CompletableFuture<Answer> read(
+            String queue, QueueSettings settings, Read read, int maxBytes, boolean isBulk) {
+        Optional<TopicImage> topic = cluster.image().topic(read.partition().topicId());
+        if (topic.isEmpty()) {
+            return CompletableFuture.completedFuture(
+                    failed(LogFailure.of(LogError.UNKNOWN_TOPIC, "the topic was deleted")));
+        }
+        Call call = new Call(queue, settings, read, topic.get(), maxBytes, isBulk);
+        call.send(false);
+        return call.answer;
+    }
+
+    static Answer failed(LogFailure why) {
+        return new Answer(new Read.Failed(why), false);
+    }
+
+    private final class Call {
+        private final CompletableFuture<Answer> answer = new CompletableFuture<>();
+        private final String queue;
+        private final QueueSettings settings;
+        private final Read read;
+        private final TopicImage topic;
+        private final int maxBytes;
+        private final boolean isBulk;
+
+        Call(
+                String queue,
+                QueueSettings settings,
+                Read read,
+                TopicImage topic,
+                int maxBytes,
+                boolean isBulk) {
+            this.queue = queue;
+            this.settings = settings;
+            this.read = read;
+            this.topic = topic;
+            this.maxBytes = maxBytes;
+            this.isBulk = isBulk;
+        }
+
+        @SuppressWarnings("FutureReturnValueIgnored") // the results go to the answer
+        void send(boolean isConfirmed) {
+            CompletableFuture<ReadResponse> sent =
+                    reads.apply(
+                            ReadRequest.newBuilder()
+                                    .setTopic(topic.topic().name())
+                                    .setTopicId(topic.topic().topicId().toString())
+                                    .setPartition(read.partition().partition())
+                                    .setStart(
+                                            StartPosition.newBuilder()
+                                                    .setPosition(
+                                                            GroupTranslator.toProto(read.from())))
+                                    .setIsolation(Isolation.ISOLATION_READ_COMMITTED)
+                                    .setMaxRecords(read.maxRecords())
+                                    .setMaxBytes(maxBytes)
+                                    .setAllowFollower(isBulk)
+                                    .setMaxWaitMs(read.ofCursor() ? WAIT_MS : 0)
+                                    .build());
+            answer.thenRun(() -> sent.cancel(false));
+            sent.thenApply(this::records)
+                    .whenComplete(
+                            (found, thrown) -> {
+                                if (thrown == null) {
+                                    answer.complete(found);
+                                } else if (!answer.isDone()) {
+                                    onFailure(Failures.of(thrown), isConfirmed);
+                                }
+                            });
+        }
+
+        /**
+         * Believes in a truncation only on confirmed metadata, because a deposed leader contradicts
+         * positions that are right (Q12).
+         */
+        private void onFailure(LogFailure why, boolean isConfirmed) {
+            Read.Result result = result(why);
+            if (isConfirmed || !(result instanceof Read.Truncated)) {
+                answer.complete(new Answer(result, false));
+                return;
+            }
+            var unused =
+                    cluster.confirmed(CONFIRMATION)
+                            .thenAccept(
+                                    confirmed -> {
+                                        if (confirmed.isPresent()) {
+                                            send(true);
+                                        } else {
+                                            answer.complete(failed(why));
+                                        }
+                                    });
+        }
+
+        private Read.Result result(LogFailure why) {
+            Function<String, Optional<Long>> number =
+                    key -> Optional.ofNullable(why.metadata().get(key)).map(Long::valueOf);
+            if (why.error() == LogError.LOG_TRUNCATED) {
+                return new Read.Truncated(
+                        new LogPosition(
+                                number.apply("diverging_offset").orElseThrow(),
+                                number.apply("diverging_epoch").stream()
+                                        .mapToInt(Long::intValue)
+                                        .findFirst()));
+            }
+            if (why.error() != LogError.OFFSET_OUT_OF_RANGE) {
+                return new Read.Failed(why);
+            }
+            long offset = read.from().offset();
+            return number.apply("log_start_offset")
+                    .filter(start -> start > offset)
+                    .<Read.Result>map(Read.Deleted::new)
+                    .or(
+                            () ->
+                                    number.apply("high_watermark")
+                                            .filter(end -> end < offset)
+                                            .map(end -> new LogPosition(end, OptionalInt.empty()))
+                                            .map(Read.Truncated::new))
+                    .orElseGet(() -> new Read.Failed(why));
+        }
+
+        private Answer records(ReadResponse response) {
+            boolean isRedriven = topic.topic().name().equals(settings.deadTopic());
+            OptionalLong retentionMs = QueueTopics.retentionMs(topic, defaults);
+            List<TaskRecord> records = new ArrayList<>(response.getRecordsCount());
+            for (ConsumedRecord record : response.getRecordsList()) {
+                TaskContent content = new TaskContent(topic.topic().name(), record);
+                if (!isRedriven) {
+                    records.add(delayed(content, retentionMs));
+                } else if (content.header(DeadLetters.QUEUE)
+                        .map(ByteString::toStringUtf8)
+                        .orElse(queue)
+                        .equals(queue)) {
+                    records.add(task(content, 0, Optional.empty()));
+                }
+            }
+            return new Answer(
+                    new Read.Records(records, GroupTranslator.toModel(response.getNext())),
+                    response.getNext().getOffset() < response.getHighWatermark());
+        }
+
+        /** Returns a record with the time in its header (Q9). */
+        private TaskRecord delayed(TaskContent content, OptionalLong retentionMs) {
+            Optional<String> text = content.header(DELIVER_AT).map(ByteString::toStringUtf8);
+            if (text.isEmpty()) {
+                return task(content, 0, Optional.empty());
+            }
+            if (!TIME.matcher(text.get()).matches()) {
+                return task(
+                        content,
+                        0,
+                        Optional.of(
+                                "the header %s must be whole milliseconds since 1970, as decimal text"
+                                        .formatted(DELIVER_AT)));
+            }
+            long dueMs = Long.parseLong(text.get());
+            return dueMs - content.record().getAppendTimeMs() <= retentionMs.orElse(Long.MAX_VALUE)
+                    ? task(content, dueMs, Optional.empty())
+                    : task(
+                            content,
+                            0,
+                            Optional.of(
+                                    "the header %s names a time after the record's deletion by retention.ms (%d)"
+                                            .formatted(DELIVER_AT, retentionMs.getAsLong())));
+        }
+
+        private TaskRecord task(TaskContent content, long dueMs, Optional<String> defect) {
+            ConsumedRecord record = content.record();
+            return new TaskRecord(
+                    record.getOffset(),
+                    record.getLeaderEpoch(),
+                    settings.ordered() && record.hasKey() ? hash(record.getKey()) : 0,
+                    record.getAppendTimeMs(),
+                    dueMs,
+                    defect,
+                    content);
+        }
+    }
+
+    private static long hash(ByteString key) {
+        long hash = Hashing.murmur3_128().hashBytes(key.asReadOnlyByteBuffer()).asLong();
+        return hash == 0 ? 1 : hash;
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+/**
+ * Records of queues that are in flight on this broker, and so in no queue's memory (Q8). Belongs to
+ * the coordinators' thread.
+ */
+final class Transit {
+    private final long limitBytes; // for each of the two kinds
+    private long readBytes;
+    private long unsentBytes;
+
+    /**
+     * @param maxBytes value of {@code queues.max.bytes}, of which {@link QueueMemory} leaves an
+     *     eighth
+     */
+    Transit(long maxBytes) {
+        this.limitBytes = maxBytes / 16;
+    }
+
+    boolean hasRoomForRead() {
+        return readBytes < limitBytes;
+    }
+
+    /** Counts a large read. A negative number ends it. */
+    void addRead(long bytes) {
+        readBytes += bytes;
+    }
+
+    boolean hasRoomForDeliveries() {
+        return unsentBytes < limitBytes;
+    }
+
+    /** Counts deliveries that wait for their commit. A negative number ends that. */
+    void addUnsent(long bytes) {
+        unsentBytes += bytes;
+    }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication;
+
+import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.MetadataImage;
+
+/** Source of the tiers of replicas. */
+@FunctionalInterface
+public interface ReplicaTiers {
+    /** Returns the tier for a replica of a topic that is tiered in {@code image}. */
+    PartitionTier open(TopicPartition partition, MetadataImage image);
+}

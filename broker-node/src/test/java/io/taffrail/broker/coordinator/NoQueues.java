@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator;
+
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.MetadataImage;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+
+/** Coordinator of queues for tests that have none. */
+final class NoQueues implements QueueCoordinator, QueueCoordinator.Loader {
+    @Override
+    public void add(ByteBuffer key, Optional<ByteBuffer> value) {}
+
+    @Override
+    public void complete() {}
+
+    @Override
+    public QueueCoordinator begin(CoordinatorLoop loop, long lastGrant) {
+        return this;
+    }
+
+    @Override
+    public CompletableFuture<QueueResponse> answer(
+            QueueRequest request, Predicate<String> isGroup) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public boolean has(String queue) {
+        return false;
+    }
+
+    @Override
+    public void tick() {}
+
+    @Override
+    public void follow(MetadataImage image, boolean confirmed) {}
+
+    @Override
+    public long lastGrant() {
+        return 0;
+    }
+
+    @Override
+    public boolean decideNext() {
+        return false;
+    }
+
+    @Override
+    public void onEnd(LogFailure why) {}
+}

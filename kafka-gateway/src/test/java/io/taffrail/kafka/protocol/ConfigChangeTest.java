@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class ConfigChangeTest {
+    private static final Map<String, String> KAFKAS_DEFAULTS =
+            Map.of(
+                    "remote.storage.enable",
+                    "false",
+                    "local.retention.ms",
+                    "-2",
+                    "local.retention.bytes",
+                    "-2");
+
+    private static CompletableFuture<Map<String, String>> sent(
+            int featureLevel, Map<String, String> settings) throws RefusedException {
+        ConfigChange change =
+                new ConfigChange(
+                        WatchTopicsResponse.newBuilder().setFeatureLevel(featureLevel).build());
+        for (var setting : settings.entrySet()) {
+            change.set(setting.getKey(), setting.getValue());
+        }
+        return change.send(CompletableFuture::completedFuture);
+    }
+
+    @Test
+    void passesOnTheSettingsOfTiers() throws RefusedException {
+        assertThat(sent(FeatureLevel.TIERS, KAFKAS_DEFAULTS).join()).isEqualTo(KAFKAS_DEFAULTS);
+    }
+
+    @Test
+    void omitsKafkasDefaultsForAClusterWithoutTiers() throws RefusedException {
+        assertThat(sent(FeatureLevel.TIERS - 1, KAFKAS_DEFAULTS).join()).isEmpty();
+        assertThat(sent(FeatureLevel.TIERS - 1, Map.of("remote.storage.enable", "true")).join())
+                .containsKey("remote.storage.enable");
+    }
+
+    @Test
+    void refusesToPauseTheUploadsOfATieredTopic() throws RefusedException {
+        assertThat(sent(FeatureLevel.TIERS, Map.of("remote.log.copy.disable", "true")))
+                .isCompleted();
+        assertThat(
+                        sent(
+                                FeatureLevel.TIERS,
+                                Map.of(
+                                        "remote.log.copy.disable",
+                                        "true",
+                                        "remote.storage.enable",
+                                        "true")))
+                .isCompletedExceptionally();
+    }
+}
