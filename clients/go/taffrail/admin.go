@@ -64,6 +64,19 @@ func (c *Client) DescribeTopic(ctx context.Context, topic string) (*pb.TopicDesc
 	return whole.GetTopic(), err
 }
 
+// CreateQueue creates a work queue, and its dead topic. It succeeds if the queue exists with the same settings.
+func (c *Client) CreateQueue(ctx context.Context, queue string, settings *pb.QueueSettings, start Start) error {
+	request := &pb.PutQueueRequest{Queue: queue, Settings: settings, Start: start.proto(), Mode: pb.PutMode_PUT_MODE_CREATE}
+	_, err := invoke(ctx, c.connection, true, pb.NewQueueServiceClient, pb.QueueServiceClient.PutQueue, request)
+	return err
+}
+
+// DescribeQueue returns the settings and figures of a work queue.
+func (c *Client) DescribeQueue(ctx context.Context, queue string) (*pb.QueueDescription, error) {
+	response, err := invoke(ctx, c.connection, false, pb.NewQueueServiceClient, pb.QueueServiceClient.DescribeQueue, &pb.DescribeQueueRequest{Queue: queue})
+	return response.GetQueue(), err
+}
+
 // ListGroups returns all groups that the caller may describe, in the order of their names.
 func (c *Client) ListGroups(ctx context.Context) ([]*pb.GroupSummary, error) {
 	whole, err := allPages(func(token string) (*pb.ListGroupsResponse, error) {

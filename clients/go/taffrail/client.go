@@ -29,6 +29,7 @@ type Client struct {
 
 	mu        sync.Mutex
 	consumers map[*Consumer]bool // that have joined
+	workers   map[*worker]bool
 	closing   bool
 }
 
@@ -56,7 +57,7 @@ func Connect(ctx context.Context, bootstrap string, options ...Option) (*Client,
 			return nil, err
 		}
 	}
-	return &Client{connection: c, producer: startProducer(c, s), logger: s.logger, consumers: map[*Consumer]bool{}}, nil
+	return &Client{connection: c, producer: startProducer(c, s), logger: s.logger, consumers: map[*Consumer]bool{}, workers: map[*worker]bool{}}, nil
 }
 
 // Send stores a record, and waits for the acknowledgement. Concurrent calls share batches. If the
@@ -114,7 +115,7 @@ func (c *Client) OpenChannel() (*grpc.ClientConn, error) {
 	return c.connection.open(context.Background(), c.connection.addresses[c.connection.current.Load()])
 }
 
-// Close ends all consumers as [Consumer.Close] does, but their loops return CLIENT_CLOSED. Then it
+// Close ends all consumers and workers as [Consumer.Close] does, but they return CLIENT_CLOSED. Then it
 // flushes, closes the writers of transactions, and ends all goroutines. It returns what [Client.Flush]
 // returns. If the context ends first, the remaining records fail and are logged. So pass a new
 // context, not the one that a signal has ended.
@@ -140,8 +141,11 @@ func (c *Client) Close(ctx context.Context) error {
 func (c *Client) closeConsumers(ctx context.Context) error {
 	c.mu.Lock()
 	c.closing = true
-	consumers := slices.Collect(maps.Keys(c.consumers))
+	consumers, workers := slices.Collect(maps.Keys(c.consumers)), slices.Collect(maps.Keys(c.workers))
 	c.mu.Unlock()
+	for _, each := range workers {
+		each.stop(errClosed())
+	}
 	var ending sync.WaitGroup
 	errs := make([]error, len(consumers))
 	for i, each := range consumers {
@@ -152,6 +156,9 @@ func (c *Client) closeConsumers(ctx context.Context) error {
 		}
 	}
 	ending.Wait()
+	for _, each := range workers {
+		errs = append(errs, each.awaitEnd(ctx))
+	}
 	return errors.Join(errs...)
 }
 

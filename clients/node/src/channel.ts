@@ -130,12 +130,35 @@ export class Channel {
       decode,
       this.metadata,
     );
+    return { send: (request) => void call.write(request), ended: this.#read(call, receive) };
+  }
+
+  /** Opens a stream with one request. Settles as `ended` of `stream` does. */
+  responses<I extends DescMessage, O extends DescMessage>(
+    method: DescMethodServerStreaming<I, O>,
+    request: MessageInitShape<I>,
+    receive: (response: MessageShape<O>) => void,
+  ): Promise<void> {
+    const decode = (received: Buffer): MessageShape<O> => fromBinary(method.output, received);
+    const call = this.#client.makeServerStreamRequest(
+      pathOf(method),
+      encoder(method.input),
+      decode,
+      request,
+      this.metadata,
+    );
+    return this.#read(call, (response) => {
+      if (!this.#cancelled) receive(response);
+    });
+  }
+
+  #read<R>(call: grpc.ClientReadableStream<R>, receive: (response: R) => void): Promise<void> {
     const ended = new Promise<void>((resolve, reject) => {
       const fail = (error: Error): void => {
         call.removeAllListeners("data");
         reject(error);
       };
-      call.on("data", (response: MessageShape<O>) => {
+      call.on("data", (response: R) => {
         try {
           receive(response);
         } catch (error) {
@@ -146,7 +169,7 @@ export class Channel {
       call.on("end", resolve);
     });
     this.#watch(call);
-    return { send: (request) => void call.write(request), ended };
+    return ended;
   }
 
   #watch(call: grpc.ClientUnaryCall): void {

@@ -60,6 +60,7 @@ export const duration = range("0 or more", (value) => value >= 0);
 export const positive = range("above 0", (value) => value > 0);
 export const attempts = range("at least 1", (value) => value >= 1);
 export const index = whole(0, 2 ** 31 - 1);
+export const tasks = whole(1, 1_000);
 export const count = whole(1, Number.MAX_SAFE_INTEGER);
 export const offset = whole(0, Number.MAX_SAFE_INTEGER);
 

@@ -25,9 +25,15 @@ import {
   type GroupSummary,
 } from "./generated/taffrail/v1/group_service_pb.js";
 import { Anchor, type StartPosition, StartPositionSchema } from "./generated/taffrail/v1/log_service_pb.js";
+import {
+  PutMode,
+  type QueueDescription,
+  QueueService,
+  QueueSettingsSchema,
+} from "./generated/taffrail/v1/queue_service_pb.js";
 import { withJson } from "./json.js";
 import * as lenient from "./lenient.js";
-import type { Log } from "./log.js";
+import { type Log, summary } from "./log.js";
 import { Member, type Registry } from "./member.js";
 import type * as options from "./options.js";
 import type { Producer } from "./producer.js";
@@ -38,6 +44,7 @@ import { Subscription } from "./subscription.js";
 import { SendSpan } from "./tracing.js";
 import { TransactionalProducer } from "./transaction.js";
 import { unlessAborted } from "./waiting.js";
+import { type Task, Worker } from "./worker.js";
 import { Writer, WRITER_OPTIONS } from "./writer.js";
 
 const [admin, groups] = [AdminService.method, GroupService.method];
@@ -61,6 +68,7 @@ export class Client implements AsyncDisposable {
   readonly #clientId: string;
   readonly #registry: Registry = { members: new Set(), isClosing: false };
   readonly #writers = new Set<Writer>();
+  readonly #workers = new Map<Worker, Promise<unknown>>();
   readonly #forgetExit: () => void;
 
   /** @internal */
@@ -190,6 +198,33 @@ export class Client implements AsyncDisposable {
       this.#connection,
       this.#writers,
     );
+  }
+
+  /**
+   * Does the tasks of a work queue, until the signal or `close`. A task is done when its handler resolves. After
+   * an error, the queue repeats it, unless that is a `Reject`. At the end, the running handlers finish, and their
+   * outcomes are reported. Rejects if the queue does not exist, or a permission is missing. An outage is only logged.
+   */
+  async work(
+    queue: string,
+    handler: (task: Task) => unknown,
+    concurrency = 1,
+    given?: options.Abortable,
+  ): Promise<void> {
+    check.name("the queue", queue);
+    check.callback("the handler", handler);
+    if (handler.length > 1)
+      throw new TypeError("the handler gets only a task, and no callback: return a promise");
+    check.tasks("the concurrency", concurrency);
+    check.options(given, { signal: check.signal });
+    if (this.#registry.isClosing) throw closed();
+    const worker = new Worker(this.#connection, String(queue), handler, concurrency);
+    const ended = worker.run(given?.signal).finally(() => this.#workers.delete(worker));
+    this.#workers.set(
+      worker,
+      ended.catch(() => undefined),
+    );
+    return ended;
   }
 
   /** Returns a reader without a group. From "latest", it gets all that this client sends after the call. */
@@ -347,15 +382,62 @@ export class Client implements AsyncDisposable {
     await this.#connection.change(groups.deleteGroup, { groupId }, "UNKNOWN_GROUP", signal);
   }
 
+  /** Creates a work queue, and its dead topic. Succeeds if it exists with the same settings. */
+  async createQueue(queue: string, topic: string, given: options.QueueOptions = {}): Promise<void> {
+    check.name("the queue", queue);
+    check.name("the topic", topic);
+    const limit: check.Check = (name, value) => value === -1 || check.count(name, value);
+    check.options(given, {
+      deadTopic: check.name,
+      ordered: check.flag,
+      maxAttempts: limit,
+      backoffMs: check.count,
+      maxBackoffMs: check.count,
+      timeoutMs: limit,
+      delayMs: check.offset,
+      maxOpen: check.count,
+      start: check.start,
+      signal: check.signal,
+    });
+    const { start, signal, backoffMs = 0, maxBackoffMs = 0, timeoutMs = 0, delayMs = 0, ...rest } = given;
+    const settings = create(QueueSettingsSchema, {
+      ...rest,
+      topic,
+      backoffMs: BigInt(backoffMs),
+      maxBackoffMs: BigInt(maxBackoffMs),
+      timeoutMs: BigInt(timeoutMs),
+      delayMs: BigInt(delayMs),
+    });
+    await this.call(
+      QueueService.method.putQueue,
+      { queue, settings, start: startPosition(start), mode: PutMode.CREATE },
+      { signal },
+    );
+  }
+
+  async describeQueue(queue: string, given?: options.Abortable): Promise<QueueDescription> {
+    check.name("the queue", queue);
+    return (await this.call(QueueService.method.describeQueue, { queue }, given)).queue as QueueDescription;
+  }
+
   /**
-   * Closes all consumers after their records in progress, flushes, and releases all handles. After a signal,
+   * Closes all consumers and workers after their records in progress, flushes, and releases all handles. After a signal,
    * the remaining records fail. Also rejects if a record has failed whose `send` was aborted before.
    */
   async close(given?: options.Abortable): Promise<void> {
     const signal = lenient.onlySignal(this.#log, "close", given);
     const { members } = this.#registry;
     this.#registry.isClosing = true;
-    const leaving = [...members].map((member) => member.close(signal));
+    const workers = [...this.#workers];
+    workers.forEach(([worker]) => worker.stop());
+    const inside = workers.find(([worker]) => worker.isInside);
+    if (inside) {
+      // A handler cannot wait for itself, so the client closes when its worker has ended.
+      void inside[1].then(() => this.close(given)).catch((error: unknown) => this.#log.warn(summary(error)));
+      return;
+    }
+    const working = workers.map(([, ended]) => unlessAborted(ended, signal).then(() => undefined));
+    const leaving = [...[...members].map((member) => member.close(signal)), ...working];
     const steps = [this.#producer.flush(), ...leaving, this.#closeProducers(leaving)];
     try {
       const outcomes = await unlessAborted(Promise.allSettled(steps), signal);

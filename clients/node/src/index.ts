@@ -7,6 +7,7 @@ export { TaffrailError } from "./errors.js";
 export { RetryLater } from "./policy.js";
 export { traceContext } from "./tracing.js";
 export { Transaction, TransactionalProducer } from "./transaction.js";
+export { Reject, type Task } from "./worker.js";
 export type { ClientStats, ConsumerStats, PartitionStats } from "./stats.js";
 export type * from "./records.js";
 export type * from "./options.js";

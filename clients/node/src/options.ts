@@ -159,3 +159,18 @@ export interface TopicOptions extends Abortable {
   /** If true, the call also succeeds if the topic exists. */
   existOk?: boolean;
 }
+
+/** Settings of a work queue, as QueueSettings in the API describes them. */
+export interface QueueOptions extends Abortable {
+  deadTopic?: string;
+  ordered?: boolean;
+  /** -1 for no limit. */
+  maxAttempts?: number;
+  backoffMs?: number;
+  maxBackoffMs?: number;
+  /** -1 for no limit. */
+  timeoutMs?: number;
+  delayMs?: number;
+  maxOpen?: number;
+  start?: Start;
+}

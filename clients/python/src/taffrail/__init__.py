@@ -9,6 +9,7 @@ from taffrail._policy import RetryLater
 from taffrail._producer import ClientStats
 from taffrail._records import NewRecord, Record, Stored
 from taffrail._settings import Start
+from taffrail._tasks import Reject, Task
 from taffrail._tracing import trace_context
 from taffrail._transactions import Transaction
 
@@ -24,10 +25,12 @@ __all__ = [
     "PartitionStats",
     "Reader",
     "Record",
+    "Reject",
     "RetryLater",
     "Start",
     "Stored",
     "TaffrailError",
+    "Task",
     "Transaction",
     "TransactionalProducer",
     "connect",

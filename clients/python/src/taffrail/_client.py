@@ -2,7 +2,7 @@
 """Client for programs with threads."""
 
 import contextlib
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Self, Unpack
 
 import grpc
@@ -15,10 +15,13 @@ from taffrail._producer import ClientStats, Producer
 from taffrail._records import Data, Headers, NewRecord, Stored
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
+from taffrail._tasks import QueueOptions, Task
 from taffrail._transactions import Transaction, Writer
 from taffrail._waiting import run
+from taffrail._worker import Flag
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
+from taffrail.v1.queue_service_pb2 import QueueDescription
 
 
 def connect(bootstrap: Addresses | None = None, **options: Unpack[Options]) -> "Client":
@@ -164,6 +167,34 @@ class Client:
         """Returns a member of a group, which shares the partitions with the other members."""
         return Consumer(self._session.members.member(topics, group, options), self._producer)
 
+    def work(
+        self,
+        queue: str,
+        handler: Callable[[Task], object],
+        concurrency: int = 1,
+        *,
+        stop: Flag | None = None,
+    ) -> None:
+        """Does the tasks of a work queue, until `stop` is set or the client is closed.
+
+        A task is done when its handler returns. After an exception, the queue repeats it, unless
+        that is a Reject. At the end, the running handlers finish, and their outcomes are reported.
+
+        Args:
+            concurrency: Handlers that run at a time. With 1, they run on the calling thread.
+            stop: An Event, which a signal handler may set.
+
+        Raises:
+            TaffrailError: The queue does not exist, a permission is missing, or the last outcomes
+                could not be reported. An outage is only logged.
+        """
+        with self._session.worker(queue, handler, concurrency, stop, False) as worker:
+            try:
+                worker.run()
+            finally:
+                if worker.closes_client:
+                    self.close()
+
     def transactional_producer(
         self, group: str | Consumer, *, name: str = "", timeout: float = 10
     ) -> TransactionalProducer:
@@ -227,6 +258,15 @@ class Client:
 
     def delete_group(self, group: str) -> None:
         run(self._session.delete_group(group))
+
+    def create_queue(
+        self, queue: str, topic: str, *, start: Start = "earliest", **settings: Unpack[QueueOptions]
+    ) -> None:
+        """Creates a work queue. Succeeds if it exists with the same settings."""
+        run(self._session.create_queue(queue, topic, start, settings))
+
+    def describe_queue(self, queue: str) -> QueueDescription:
+        return run(self._session.describe_queue(queue))
 
     def open_channel(self) -> grpc.Channel:
         """Opens a channel with the present credentials, for the stubs in `taffrail.v1`."""

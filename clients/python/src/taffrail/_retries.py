@@ -52,7 +52,7 @@ class Retries:
         place = "{}-{}@{}".format(*records[0][:3])
         if len(records) > 1:
             place = f"{len(records)} records, beginning with {place}"
-        self._subscription.last_error = f"{place}: {_describe(error)}"
+        self._subscription.last_error = f"{place}: {describe(error)}"
         with self._subscription.lock:
             self._monitor.failed_attempts += 1
             if time.monotonic() - self._logged < _LOG_SECONDS:
@@ -79,7 +79,7 @@ class Retries:
             *record[:3],
             self._policy.attempts,
             f"is now in {topic}" if topic else "is skipped",
-            _describe(error),
+            describe(error),
         )
         return True
 
@@ -118,13 +118,20 @@ class Retries:
             "taffrail-origin-timestamp": str(record.timestamp_ms),
             "taffrail-origin-group": self._subscription.group,
             "taffrail-attempts": str(self._policy.attempts),
-            "taffrail-error": _describe(error),
+            "taffrail-error": describe(error),
         }
         return [*(each for each in record.headers if each[0] not in origin), *origin.items()]
 
 
-def _describe(error: Exception) -> str:
+def _text_of(error: BaseException) -> str:
+    try:
+        return str(error)
+    except Exception:  # the application's own __str__
+        return "(it has no text)"
+
+
+def describe(error: Exception) -> str:
     """Avoids `repr`, because that of a UnicodeDecodeError contains the record's value."""
-    parts = (f"{type(each).__name__}: {each}" for each in unwrap(error))
+    parts = (f"{type(each).__name__}: {_text_of(each)}" for each in unwrap(error))
     text = "; caused by ".join(parts).encode(errors="replace")
     return text[:_MAX_ERROR_BYTES].decode(errors="ignore")

@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Parts of a client that do not depend on the way it waits."""
 
+import contextlib
 import os
 import time
 import weakref
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any, cast
 
 from taffrail import _checks, _credentials, _errors, _host, _profile
@@ -14,12 +15,16 @@ from taffrail._members import Controls, Members
 from taffrail._producer import Producer
 from taffrail._sender import Sender
 from taffrail._settings import Addresses, Options, Settings, Start, start_position
+from taffrail._tasks import QueueOptions, Task
 from taffrail._transactions import Writer
 from taffrail._waiting import Steps, in_thread, result_of, run, within
+from taffrail._worker import Flag, Worker, current
 from taffrail.v1 import admin_service_pb2 as admin
 from taffrail.v1 import group_service_pb2 as groups
+from taffrail.v1 import queue_service_pb2 as queues
 from taffrail.v1.admin_service_pb2_grpc import AdminServiceStub
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
+from taffrail.v1.queue_service_pb2_grpc import QueueServiceStub
 from taffrail.v1.transaction_service_pb2 import OpenWriterRequest
 
 _CALLBACK_SECONDS = 1  # beyond the limit of `close`, for the records that it fails
@@ -43,6 +48,8 @@ class Session:
         self.producer = Producer(self._sender)
         self.members = Members(self.connection, settings.request_timeout, settings.client_id)
         self._writers: set[Writer] = set()
+        self._workers: set[Worker] = set()
+        self._is_closing = False
 
     def start(self) -> None:
         """Starts the threads. They end at `close`, or once the producer is garbage and idle."""
@@ -67,8 +74,17 @@ class Session:
         deadline = _checks.deadline(timeout)
         if self.connection.is_inherited():
             return
+        self._is_closing = True
+        for worker in list(self._workers):
+            worker.stop()
+        if (inside := current.get()) in self._workers and inside:
+            inside.closes_client = True  # a handler cannot wait for itself
+            return
         try:
-            yield from self.members.close(deadline)  # first, because handlers may still send
+            # First, because handlers may still send.
+            for worker in list(self._workers):
+                yield from within(deadline, result_of(worker.ended))
+            yield from self.members.close(deadline)
             self._sender.accepting = False
             yield from self.producer.settle(deadline)
             for writer in list(self._writers):
@@ -98,12 +114,31 @@ class Session:
             terms.group_id = source.terms.membership.group_id
         return Writer(self.connection, terms, source, self._writers)
 
+    @contextlib.contextmanager
+    def worker(
+        self,
+        queue: str,
+        handler: Callable[[Task], object],
+        concurrency: int,
+        stop: Flag | None,
+        is_async: bool,
+    ) -> Iterator[Worker]:
+        worker = Worker(self.connection, queue, handler, concurrency, stop, is_async)
+        self._workers.add(worker)
+        if self._is_closing:
+            worker.stop()
+        try:
+            yield worker
+        finally:
+            self._workers.discard(worker)
+
     # Administration
 
     def _call(self, request: object, changes: bool = False) -> Steps[Any]:
         self.connection.require_open()
         method = type(request).__name__.removesuffix("Request")
-        stub = GroupServiceStub if "Group" in method else AdminServiceStub
+        stub: object = GroupServiceStub if "Group" in method else AdminServiceStub
+        stub = QueueServiceStub if "Queue" in method else stub
         return result_of(in_thread(lambda: self.connection.call(stub, method, request, changes)))
 
     def _pages(self, request: Any) -> Steps[Any]:  # noqa: ANN401
@@ -167,6 +202,23 @@ class Session:
         for result in results:
             if result.HasField("error"):
                 raise _errors.with_outcome(_errors.from_status(result.error), len(results) > 1)
+
+    def create_queue(
+        self, queue: str, topic: str, start: Start, options: QueueOptions
+    ) -> Steps[None]:
+        if unknown := options.keys() - QueueOptions.__optional_keys__:
+            raise TypeError(f"create_queue() has no option {min(unknown)!r}")
+        request = queues.PutQueueRequest(
+            queue=queue,
+            settings=queues.QueueSettings(topic=topic, **options),
+            start=start_position(start),
+            mode=queues.PUT_MODE_CREATE,
+        )
+        yield from self._call(request, True)
+
+    def describe_queue(self, queue: str) -> Steps[queues.QueueDescription]:
+        response = yield from self._call(queues.DescribeQueueRequest(queue=queue))
+        return cast(queues.QueueDescription, response.queue)
 
     def delete_group(self, group: str) -> Steps[None]:
         self.connection.require_open()

@@ -4,7 +4,7 @@
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncIterator, Generator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Generator, Mapping, Sequence
 from typing import Self, Unpack
 
 import grpc
@@ -17,10 +17,13 @@ from taffrail._producer import ClientStats, Producer
 from taffrail._records import Data, Headers, NewRecord, Stored
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
+from taffrail._tasks import QueueOptions, Task
 from taffrail._transactions import Transaction, Writer
 from taffrail._waiting import run_async
+from taffrail._worker import Flag
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
+from taffrail.v1.queue_service_pb2 import QueueDescription
 
 __all__ = [
     "Client",
@@ -149,6 +152,22 @@ class Client:
     def consume(self, topics: Topics, group: str, **options: Unpack[MemberOptions]) -> Consumer:
         return Consumer(self._session.members.member(topics, group, options), self._producer)
 
+    async def work(
+        self,
+        queue: str,
+        handler: Callable[[Task], object],
+        concurrency: int = 1,
+        *,
+        stop: Flag | None = None,
+    ) -> None:
+        """Cancelling this call cancels the handlers, whose attempts then do not count."""
+        with self._session.worker(queue, handler, concurrency, stop, True) as worker:
+            try:
+                await worker.run_async()
+            finally:
+                if worker.closes_client:
+                    await self.close()
+
     def transactional_producer(
         self, group: str | Consumer, *, name: str = "", timeout: float = 10
     ) -> TransactionalProducer:
@@ -201,6 +220,14 @@ class Client:
 
     async def delete_group(self, group: str) -> None:
         await run_async(self._session.delete_group(group))
+
+    async def create_queue(
+        self, queue: str, topic: str, *, start: Start = "earliest", **settings: Unpack[QueueOptions]
+    ) -> None:
+        await run_async(self._session.create_queue(queue, topic, start, settings))
+
+    async def describe_queue(self, queue: str) -> QueueDescription:
+        return await run_async(self._session.describe_queue(queue))
 
     def open_channel(self) -> grpc.Channel:
         if self._token:

@@ -28,13 +28,18 @@ import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionReassignment;
+import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.admin.QueueReset;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.admin.QuorumPeer;
 import io.taffrail.client.admin.ReassignmentPlan;
 import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.client.admin.ResetPosition;
+import io.taffrail.client.admin.RestoredTopic;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.admin.TransactionListing;
@@ -68,6 +73,20 @@ public interface Admin {
 
     /** Deletes a topic with its records, and returns its id. Fails with UNKNOWN_TOPIC. */
     CompletableFuture<TopicId> deleteTopic(String topic);
+
+    /**
+     * Creates a topic from what another cluster has uploaded to this cluster's object store,
+     * without copying records. Groups and permissions are not restored. Needs ADMIN on the cluster.
+     * A topic with many partitions may take minutes, so raise {@link ClientSettings#requestTimeout}
+     * for it.
+     *
+     * <p>Fails with UNKNOWN_TOPIC if the store has no such topic, and with TOPIC_EXISTS if the
+     * cluster has its name or its id. Fails with INVALID_CONFIG if the store cannot be used, has
+     * several such topics, or if retention would delete restored records at once.
+     */
+    default CompletableFuture<RestoredTopic> restoreTopic(TopicRestore restore) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
 
     /** Lists all topics except Taffrail's internal ones, ordered by name. */
     default CompletableFuture<List<TopicSummary>> listTopics() {
@@ -382,6 +401,52 @@ public interface Admin {
      */
     default CompletableFuture<Void> forceAbortTransaction(
             long writerId, int number, PartitionRef partition) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Creates a work queue, and its dead topic. Succeeds if it exists with the same settings.
+     * Completes with the settings in effect.
+     *
+     * @param start position in the topic; not an offset
+     */
+    default CompletableFuture<QueueSettings> createQueue(
+            String queue, QueueSettings settings, StartFrom start) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Replaces all settings of a work queue. Its two topics and its order cannot change. */
+    default CompletableFuture<QueueSettings> alterQueue(String queue, QueueSettings settings) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Lists the work queues with their figures, ordered by name. */
+    default CompletableFuture<List<QueueDescription>> listQueues() {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Describes a work queue. Fails with UNKNOWN_GROUP. */
+    default CompletableFuture<QueueDescription> describeQueue(String queue) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Lets the dead letters of a work queue become tasks again. Completes with their number. */
+    default CompletableFuture<Long> redriveQueue(String queue) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Forgets the unfinished tasks of a work queue, and lets it continue at another position, which
+     * is not an offset.
+     */
+    default CompletableFuture<List<QueueReset>> resetQueue(String queue, StartFrom to) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Deletes a work queue, but not its topics. Fails with GROUP_NOT_EMPTY while it has workers.
+     */
+    default CompletableFuture<Void> deleteQueue(String queue) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 }

@@ -15,6 +15,7 @@ import io.taffrail.client.produce.StreamingProducer;
 import io.taffrail.client.produce.TracedProducer;
 import io.taffrail.client.produce.TracedTransactionalProducer;
 import io.taffrail.client.transaction.ReopeningProducer;
+import io.taffrail.client.work.Worker;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.CodecUnavailableException;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +47,9 @@ public final class TaffrailClient implements AutoCloseable {
     private final Set<Consumer> consumers = ConcurrentHashMap.newKeySet();
     private final Set<GroupConsumer> groupConsumers = ConcurrentHashMap.newKeySet();
     private final Set<Processing> processors = ConcurrentHashMap.newKeySet();
+    private final Set<Worker> workers = ConcurrentHashMap.newKeySet();
     private final ExitFlush exitFlush;
+    private volatile boolean closing;
     private volatile boolean closed;
 
     private TaffrailClient(ClientSettings settings) {
@@ -239,6 +243,41 @@ public final class TaffrailClient implements AutoCloseable {
         return new Processor(processing, retry, settings.autoCommit());
     }
 
+    /**
+     * Does the tasks of a work queue, until this client is closed or the thread is interrupted.
+     * Then waits for the running handlers, and reports their outcomes. It continues through
+     * outages.
+     *
+     * <pre>{@code
+     * client.work("mail", task -> send(task.record().value()), 8);
+     * }</pre>
+     *
+     * @param concurrency maximum number of handlers that run at a time, up to 1,000. With 1, they
+     *     run on the calling thread
+     * @throws TaffrailException if the queue does not exist, a permission is missing, or outcomes
+     *     cannot be reported at the end
+     */
+    public void work(String queue, Task.Handler handler, int concurrency)
+            throws InterruptedException {
+        Positive.check("concurrency", concurrency, 1, 1_000);
+        requireOpen();
+        Worker worker =
+                new Worker(
+                        connection,
+                        Objects.requireNonNull(queue, "queue"),
+                        Objects.requireNonNull(handler, "handler"),
+                        concurrency);
+        workers.add(worker);
+        try {
+            if (!closing) {
+                worker.run();
+            }
+        } finally {
+            workers.remove(worker);
+            worker.ended().complete(null);
+        }
+    }
+
     public Admin admin() {
         return admin;
     }
@@ -267,7 +306,7 @@ public final class TaffrailClient implements AutoCloseable {
     }
 
     /**
-     * Stops the processors, and waits for their handlers for at most {@link
+     * Stops the processors and workers, and waits for their handlers for at most {@link
      * ClientSettings#requestTimeout}. Then closes the producers, which first wait for their
      * unacknowledged records, and then the consumers and the connections.
      *
@@ -301,13 +340,24 @@ public final class TaffrailClient implements AutoCloseable {
 
     private void close(Supplier<Duration> forHandlers, Runnable closeRest) {
         producers.forEach(StreamingProducer::requireMayWaitForClose);
+        closing = true;
         processors.forEach(Processing::stop);
+        workers.forEach(Worker::stop);
+        Optional<Worker> working =
+                workers.stream()
+                        .filter(worker -> worker.isCurrent() && !worker.ended().isDone())
+                        .findAny();
+        if (working.isPresent()) {
+            var unused = working.get().ended().thenRun(() -> close(forHandlers, closeRest));
+            return;
+        }
         Optional<Processing> calling = processors.stream().filter(Processing::isCurrent).findAny();
         if (calling.isPresent()) {
             calling.get().afterEnd(() -> close(forHandlers, closeRest));
             return;
         }
         processors.forEach(each -> each.awaitEnd(forHandlers.get()));
+        workers.forEach(each -> Waits.awaitDone(each.ended(), forHandlers.get()));
         closeRest.run();
     }
 

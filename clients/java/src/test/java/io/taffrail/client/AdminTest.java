@@ -24,6 +24,8 @@ import io.taffrail.api.v1.ListTopicsRequest;
 import io.taffrail.api.v1.ListTopicsResponse;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
 import io.taffrail.api.v1.ReassignPartitionsResponse;
+import io.taffrail.api.v1.RestoreTopicRequest;
+import io.taffrail.api.v1.RestoreTopicResponse;
 import io.taffrail.api.v1.TopicSummary;
 import io.taffrail.api.v1.WatchClusterRequest;
 import io.taffrail.api.v1.WatchClusterResponse;
@@ -31,8 +33,12 @@ import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
 import io.taffrail.client.admin.DecommissionStatus;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionReassignment;
+import io.taffrail.client.admin.PartitionTier;
 import io.taffrail.client.admin.ReassignmentResult;
+import io.taffrail.client.admin.RestoredTopic;
+import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -46,6 +52,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -76,6 +83,39 @@ class AdminTest {
     void stop() {
         client.close();
         server.shutdownNow();
+    }
+
+    @Test
+    void restoresATopicAsItIsAsked() {
+        RestoredTopic restored =
+                TaffrailClient.await(
+                        client.admin()
+                                .restoreTopic(
+                                        TopicRestore.named("t")
+                                                .withTierId("old")
+                                                .withTakeOver(true)
+                                                .withReplicationFactor(2)
+                                                .withConfig("retention.ms", "-1")
+                                                .withValidateOnly(true)));
+
+        assertThat(fake.restores)
+                .containsExactly(
+                        RestoreTopicRequest.newBuilder()
+                                .setTopic("t")
+                                .setTierId("old")
+                                .setTakeOver(true)
+                                .setReplicationFactor(2)
+                                .putConfigs("retention.ms", "-1")
+                                .setValidateOnly(true)
+                                .build());
+        assertThat(restored.sourceTierId()).isEqualTo("old");
+        assertThat(restored.missingPartitions()).containsExactly(1);
+        assertThat(restored.topic().tierId()).contains("new");
+        assertThat(restored.topic().partitions())
+                .map(PartitionDescription::tier)
+                .containsExactly(
+                        Optional.of(new PartitionTier(1, 2, 3, 4, Duration.ofSeconds(5))),
+                        Optional.empty());
     }
 
     @Test
@@ -302,6 +342,7 @@ class AdminTest {
      */
     private static final class FakeAdmin extends AdminServiceGrpc.AdminServiceImplBase {
         private final Queue<RuntimeException> refusals = new ConcurrentLinkedQueue<>();
+        final Queue<RestoreTopicRequest> restores = new ConcurrentLinkedQueue<>();
         private final Queue<CreateTopicRequest> created = new ConcurrentLinkedQueue<>();
         private final Queue<ReassignPartitionsRequest> reassigned = new ConcurrentLinkedQueue<>();
         private final AtomicInteger calls = new AtomicInteger();
@@ -326,6 +367,31 @@ class AdminTest {
                     .setTopic(request.getTopic())
                     .setTopicId(TopicId.random().toString());
             answer(to, made.build());
+        }
+
+        @Override
+        public void restoreTopic(
+                RestoreTopicRequest request, StreamObserver<RestoreTopicResponse> to) {
+            restores.add(request);
+            RestoreTopicResponse.Builder restored =
+                    RestoreTopicResponse.newBuilder()
+                            .setSourceTierId(request.getTierId())
+                            .addMissingPartitions(1);
+            var topic =
+                    restored.getTopicBuilder()
+                            .setTopic(request.getTopic())
+                            .setTopicId(TopicId.random().toString())
+                            .setTierId("new");
+            topic.addPartitionsBuilder()
+                    .getTierBuilder()
+                    .setLocalStartOffset(1)
+                    .setUploadedEndOffset(2)
+                    .setRemoteBytes(3)
+                    .setPendingBytes(4)
+                    .getUploadLagBuilder()
+                    .setSeconds(5);
+            topic.addPartitionsBuilder().setPartition(1);
+            answer(to, restored.build());
         }
 
         @Override

@@ -22,6 +22,8 @@ import java.util.OptionalInt;
  * @param removingBrokerIds brokers whose replicas a reassignment removes
  * @param offsets offsets as the leader reported them; empty if they were not requested or the
  *     leader did not answer
+ * @param tier uploads as the leader reported them; empty if {@code offsets} is, or if the topic is
+ *     not tiered
  */
 public record PartitionDescription(
         int partition,
@@ -36,12 +38,45 @@ public record PartitionDescription(
         boolean recovering,
         List<Integer> addingBrokerIds,
         List<Integer> removingBrokerIds,
-        Optional<PartitionOffsets> offsets) {
+        Optional<PartitionOffsets> offsets,
+        Optional<PartitionTier> tier) {
     public PartitionDescription {
         replicas = List.copyOf(replicas);
         isr = List.copyOf(isr);
         elr = List.copyOf(elr);
         addingBrokerIds = List.copyOf(addingBrokerIds);
         removingBrokerIds = List.copyOf(removingBrokerIds);
+    }
+
+    /** Creates the state of a partition that is not tiered. */
+    public PartitionDescription(
+            int partition,
+            OptionalInt leaderId,
+            int leaderEpoch,
+            long partitionEpoch,
+            List<ReplicaDescription> replicas,
+            List<Integer> isr,
+            List<Integer> elr,
+            OptionalInt lastKnownLeaderId,
+            int effectiveMinIsr,
+            boolean recovering,
+            List<Integer> addingBrokerIds,
+            List<Integer> removingBrokerIds,
+            Optional<PartitionOffsets> offsets) {
+        this(
+                partition,
+                leaderId,
+                leaderEpoch,
+                partitionEpoch,
+                replicas,
+                isr,
+                elr,
+                lastKnownLeaderId,
+                effectiveMinIsr,
+                recovering,
+                addingBrokerIds,
+                removingBrokerIds,
+                offsets,
+                Optional.empty());
     }
 }

@@ -3,6 +3,7 @@ package io.taffrail.client.admin;
 
 import io.taffrail.model.TopicId;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Details of a topic.
@@ -13,6 +14,7 @@ import java.util.List;
  *     unknown}
  * @param configs all settings, ordered by name
  * @param partitions partitions, ordered by number
+ * @param tierId name of the topic's folder in the object store; empty if the topic is not tiered
  */
 public record TopicDescription(
         String topic,
@@ -22,9 +24,32 @@ public record TopicDescription(
         boolean internal,
         String partitioner,
         List<ConfigEntry> configs,
-        List<PartitionDescription> partitions) {
+        List<PartitionDescription> partitions,
+        Optional<String> tierId) {
     public TopicDescription {
         configs = List.copyOf(configs);
         partitions = List.copyOf(partitions);
+    }
+
+    /** Creates the details of a topic that is not tiered. */
+    public TopicDescription(
+            String topic,
+            TopicId topicId,
+            int partitionCount,
+            int replicationFactor,
+            boolean internal,
+            String partitioner,
+            List<ConfigEntry> configs,
+            List<PartitionDescription> partitions) {
+        this(
+                topic,
+                topicId,
+                partitionCount,
+                replicationFactor,
+                internal,
+                partitioner,
+                configs,
+                partitions,
+                Optional.empty());
     }
 }

@@ -206,7 +206,7 @@ public final class GroupCalls {
                 .thenApply(answer -> Reply.each(answer.getResultsList(), this::result));
     }
 
-    private static StartPosition start(StartFrom from) {
+    static StartPosition start(StartFrom from) {
         StartPosition.Builder start = StartPosition.newBuilder();
         if (from instanceof StartFrom.AtOffset at) {
             Position.Builder position = Position.newBuilder().setOffset(at.offset());

@@ -3,6 +3,7 @@ package io.taffrail.client.control;
 
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
+import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.ActiveController;
 import io.taffrail.client.admin.BrokerDescription;
@@ -30,13 +31,18 @@ import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionReassignment;
+import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.admin.QueueReset;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.admin.QuorumPeer;
 import io.taffrail.client.admin.ReassignmentPlan;
 import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.client.admin.ResetPosition;
+import io.taffrail.client.admin.RestoredTopic;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.admin.TransactionListing;
@@ -67,6 +73,7 @@ public final class RemoteAdmin implements Admin {
     private final ControllerCalls controllers;
     private final AccessCalls access;
     private final GroupCalls groups;
+    private final QueueCalls queues;
     private final TransactionCalls transactions;
 
     public RemoteAdmin(Connection connection) {
@@ -78,6 +85,7 @@ public final class RemoteAdmin implements Admin {
         this.controllers = new ControllerCalls(connection);
         this.access = new AccessCalls(connection);
         this.groups = new GroupCalls(connection);
+        this.queues = new QueueCalls(connection);
         this.transactions = new TransactionCalls(connection);
     }
 
@@ -114,6 +122,10 @@ public final class RemoteAdmin implements Admin {
         return groups;
     }
 
+    public QueueCalls queues() {
+        return queues;
+    }
+
     public TransactionCalls transactions() {
         return transactions;
     }
@@ -121,6 +133,11 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<TopicDescription> createTopic(NewTopic topic) {
         return topics.createTopic(topic).thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<RestoredTopic> restoreTopic(TopicRestore restore) {
+        return topics.restoreTopic(restore).thenApply(Reply::value);
     }
 
     @Override
@@ -335,5 +352,42 @@ public final class RemoteAdmin implements Admin {
     public CompletableFuture<Void> forceAbortTransaction(
             long writerId, int number, PartitionRef partition) {
         return transactions.forceAbort(writerId, number, partition);
+    }
+
+    @Override
+    public CompletableFuture<QueueSettings> createQueue(
+            String queue, QueueSettings settings, StartFrom start) {
+        return queues.create(queue, settings, start, false)
+                .thenApply(reply -> reply.value().settings());
+    }
+
+    @Override
+    public CompletableFuture<QueueSettings> alterQueue(String queue, QueueSettings settings) {
+        return queues.alter(queue, settings, false).thenApply(reply -> reply.value().settings());
+    }
+
+    @Override
+    public CompletableFuture<List<QueueDescription>> listQueues() {
+        return queues.list().thenApply(Reply::values);
+    }
+
+    @Override
+    public CompletableFuture<QueueDescription> describeQueue(String queue) {
+        return queues.describe(queue).thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<Long> redriveQueue(String queue) {
+        return queues.redrive(queue, false).thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<List<QueueReset>> resetQueue(String queue, StartFrom to) {
+        return queues.reset(queue, to, false).thenApply(Reply::values);
+    }
+
+    @Override
+    public CompletableFuture<Void> deleteQueue(String queue) {
+        return queues.delete(queue);
     }
 }

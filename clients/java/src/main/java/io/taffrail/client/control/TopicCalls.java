@@ -15,12 +15,15 @@ import io.taffrail.api.v1.DescribeTopicResponse;
 import io.taffrail.api.v1.ListTopicsRequest;
 import io.taffrail.api.v1.ListTopicsResponse;
 import io.taffrail.api.v1.ReplicaAssignment;
+import io.taffrail.api.v1.RestoreTopicRequest;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.DeletedRecords;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.PartitionDescription;
+import io.taffrail.client.admin.RestoredTopic;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.connection.Connection;
@@ -61,6 +64,25 @@ public final class TopicCalls {
                         request.build(),
                         "cannot create topic '" + topic.topic() + "'")
                 .thenApply(answer -> Reply.of(answer.getTopic(), TopicValues::description));
+    }
+
+    public CompletableFuture<Reply<RestoredTopic>> restoreTopic(TopicRestore restore) {
+        RestoreTopicRequest request =
+                RestoreTopicRequest.newBuilder()
+                        .setTopic(restore.topic())
+                        .setTierId(restore.tierId().orElse(""))
+                        .setTakeOver(restore.takeOver())
+                        .setAcceptLoss(restore.acceptLoss())
+                        .setReplicationFactor(restore.replicationFactor().orElse(0))
+                        .putAllConfigs(restore.configs())
+                        .setValidateOnly(restore.validateOnly())
+                        .build();
+        return UnaryCall.write(
+                        connection,
+                        AdminServiceGrpc.getRestoreTopicMethod(),
+                        request,
+                        "cannot restore topic '" + restore.topic() + "'")
+                .thenApply(answer -> Reply.of(answer, TopicValues::restored));
     }
 
     CompletableFuture<TopicId> deleteTopic(String topic) {

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import io.taffrail.api.v1.RestoreTopicResponse;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
+import io.taffrail.client.admin.PartitionTier;
 import io.taffrail.client.admin.ReplicaDescription;
 import io.taffrail.client.admin.ReplicaProgress;
+import io.taffrail.client.admin.RestoredTopic;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.model.TopicId;
@@ -41,7 +44,11 @@ final class TopicValues {
                 sums.getAppendedRecords(),
                 sums.getReceivedBytes(),
                 sums.getServedBytes(),
-                sums.getCounterEpoch());
+                sums.getCounterEpoch(),
+                sums.getRemoteBytes(),
+                sums.hasUploadLag()
+                        ? Optional.of(duration(sums.getUploadLag()))
+                        : Optional.empty());
     }
 
     static io.taffrail.client.admin.TopicDescription description(TopicDescription topic) {
@@ -53,7 +60,16 @@ final class TopicValues {
                 topic.getInternal(),
                 partitioner(topic.getPartitioner()),
                 topic.getConfigsList().stream().map(TopicValues::config).toList(),
-                partitions(topic.getPartitionsList()));
+                partitions(topic.getPartitionsList()),
+                Optional.of(topic.getTierId()).filter(id -> !id.isEmpty()));
+    }
+
+    static RestoredTopic restored(RestoreTopicResponse answer) {
+        return new RestoredTopic(
+                description(answer.getTopic()),
+                answer.getSourceTierId(),
+                answer.getMissingPartitionsList(),
+                answer.getExisted());
     }
 
     private static String partitioner(io.taffrail.api.v1.Partitioner partitioner) {
@@ -107,7 +123,17 @@ final class TopicValues {
                 partition.getRemovingBrokerIdsList(),
                 partition.hasOffsets()
                         ? Optional.of(offsets(partition.getOffsets()))
-                        : Optional.empty());
+                        : Optional.empty(),
+                partition.hasTier() ? Optional.of(tier(partition.getTier())) : Optional.empty());
+    }
+
+    private static PartitionTier tier(io.taffrail.api.v1.PartitionTier tier) {
+        return new PartitionTier(
+                tier.getLocalStartOffset(),
+                tier.getUploadedEndOffset(),
+                tier.getRemoteBytes(),
+                tier.getPendingBytes(),
+                duration(tier.getUploadLag()));
     }
 
     private static PartitionOffsets offsets(io.taffrail.api.v1.PartitionOffsets offsets) {

@@ -27,22 +27,13 @@ final class DeadLetter {
         origin.put("taffrail-origin-timestamp", failed.timestampMs());
         origin.put("taffrail-origin-group", groupId);
         origin.put("taffrail-attempts", attempts);
-        origin.put("taffrail-error", BoundedText.cut(describe(error), MAX_ERROR_BYTES));
+        origin.put(
+                "taffrail-error", BoundedText.cut(FailurePolicy.describe(error), MAX_ERROR_BYTES));
         List<RecordHeader> headers = new ArrayList<>(failed.headers());
         headers.removeIf(header -> origin.containsKey(header.key()));
         origin.forEach(
                 (name, value) ->
                         headers.add(RecordHeader.of(name, value.toString().getBytes(UTF_8))));
         return ProducerRecord.of(topic, failed.key(), failed.value()).withHeaders(headers);
-    }
-
-    /** Returns the text of an exception, with the causes that it does not name itself. */
-    private static String describe(Exception error) {
-        return FailurePolicy.causes(error)
-                .map(Throwable::toString)
-                .reduce(
-                        (text, cause) ->
-                                text.contains(cause) ? text : text + "; caused by " + cause)
-                .orElseThrow();
     }
 }

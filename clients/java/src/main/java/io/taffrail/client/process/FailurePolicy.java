@@ -60,8 +60,18 @@ public record FailurePolicy(RetrySettings retry, OnFailure choice, boolean outli
     }
 
     /** Returns an exception and its causes. */
-    static Stream<Throwable> causes(Throwable thrown) {
+    public static Stream<Throwable> causes(Throwable thrown) {
         return Stream.iterate(thrown, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    }
+
+    /** Returns the text of an exception, with the causes that it does not name itself. */
+    public static String describe(Throwable error) {
+        return causes(error)
+                .map(Throwable::toString)
+                .reduce(
+                        (text, cause) ->
+                                text.contains(cause) ? text : text + "; caused by " + cause)
+                .orElseThrow();
     }
 
     /** Returns the delay that an exception asks for, or empty if it is a failure. */

@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"runtime/debug"
+	"strings"
+	"sync"
+	"time"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+const (
+	maxTasks     = 1000
+	maxTaskDelay = 365 * 24 * time.Hour
+)
+
+// Task is one attempt at a record of a work queue.
+type Task struct {
+	Record  Record
+	Attempt int // from 1
+}
+
+// A TaskHandler does one task, which is done if it returns nil. After an error, the queue repeats the
+// task; see also [Reject], [RetryLater] and [ErrStop].
+type TaskHandler func(ctx context.Context, task *Task) error
+
+// Reject returns an error with which a [TaskHandler] says that no attempt can succeed. The record
+// becomes a dead letter at once. It may be wrapped.
+func Reject(cause error) error { return rejection{cmp.Or(cause, errors.New("rejected"))} }
+
+type rejection struct{ error }
+
+func (r rejection) Unwrap() error { return r.error }
+
+// Work passes the tasks of a work queue to at most so many handlers at a time, up to 1,000. It
+// continues through outages. It ends with its context, with [Client.Close], or with a final error
+// such as UNKNOWN_GROUP. Then it waits for the running handlers, and reports their outcomes.
+//
+// Handlers get the context. Once that has ended, their errors spend no attempt. A handler's panic
+// does, and continues on the caller's goroutine.
+func (c *Client) Work(ctx context.Context, queue string, handle TaskHandler, concurrency int) error {
+	switch {
+	case handle == nil:
+		return errNoHandler
+	case !isName(queue):
+		return errors.New("taffrail: the queue needs a name in UTF-8")
+	case concurrency < 1 || concurrency > maxTasks:
+		return fmt.Errorf("taffrail: concurrency must be 1 to %d, but is %d", maxTasks, concurrency)
+	}
+	w := &worker{client: c, queue: queue, handle: handle, ended: make(chan struct{})}
+	w.ready.L = &w.mu
+	w.settler = newSettler(c, queue, w.stop)
+	if !c.register(w) {
+		return errClosed()
+	}
+	defer c.unregister(w)
+	return w.run(ctx, concurrency)
+}
+
+// worker is one call of Work. Thread-safe.
+type worker struct {
+	client     *Client
+	queue      string
+	handle     TaskHandler
+	settler    *settler
+	handlers   goroutines
+	failureLog tally
+	ended      chan struct{}
+
+	mu       sync.Mutex
+	ready    sync.Cond
+	waiting  []*pb.Task
+	resume   string
+	err      error // why no more tasks begin
+	panicked any
+}
+
+func (w *worker) run(ctx context.Context, concurrency int) error {
+	defer close(w.ended)
+	defer w.failureLog.flush()
+	defer context.AfterFunc(ctx, func() { w.stop(ctx.Err()) })()
+	streaming, endStream := context.WithCancel(context.Background())
+	var stream, handlers sync.WaitGroup
+	stream.Go(func() { w.stop(w.read(streaming, concurrency)) })
+	stream.Go(w.settler.run)
+	for range concurrency {
+		handlers.Go(func() { w.serve(ctx) })
+	}
+	handlers.Wait()
+	unreported := w.settler.finish()
+	endStream()
+	if stream.Wait(); w.panicked != nil {
+		panic(w.panicked)
+	}
+	if isOnlyStop(w.err) || (unreported != nil && ctx.Err() != nil && errors.Is(w.err, ctx.Err())) {
+		return unreported // alone, because callers ignore the end of their context
+	} else if unreported != nil && !errors.Is(w.err, unreported) {
+		return errors.Join(w.err, unreported)
+	}
+	return w.err
+}
+
+func (w *worker) serve(ctx context.Context) {
+	w.handlers.enter()
+	defer w.handlers.exit()
+	for task := w.next(ctx); task != nil; task = w.next(ctx) {
+		w.attempt(ctx, task)
+	}
+}
+
+// next waits for a task. It returns nil once the worker stops.
+func (w *worker) next(ctx context.Context) (task *pb.Task) {
+	w.stop(ctx.Err())
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for w.err == nil && len(w.waiting) == 0 {
+		w.ready.Wait()
+	}
+	if w.err == nil {
+		task, w.waiting[0], w.waiting = w.waiting[0], nil, w.waiting[1:]
+	}
+	return task
+}
+
+func (w *worker) attempt(ctx context.Context, task *pb.Task) {
+	hasReturned := false
+	defer func() {
+		if !hasReturned { // also after runtime.Goexit
+			w.abort(task, recover())
+		}
+	}()
+	err := w.handle(ctx, taskOf(task))
+	if hasReturned = true; errors.Is(err, ErrStop) {
+		w.stop(err)
+	}
+	switch _, isLater := errors.AsType[retryLater](err); {
+	case isDone(err):
+		w.settler.add(&pb.SettleRequest{Done: []string{task.GetId()}})
+	case ctx.Err() != nil:
+		w.stop(ctx.Err()) // first, so that this worker does not get the task again
+		w.settler.add(&pb.SettleRequest{Release: []string{task.GetId()}})
+	default:
+		if w.settler.add(failedTask(task.GetId(), err)); !isLater {
+			w.failureLog.add("", 1, func(count int) {
+				w.client.logger.Warn("taffrail: a handler failed", "queue", w.queue, "topic", task.GetTopic(), "partition", task.GetPartition(),
+					"offset", task.GetRecord().GetOffset(), "attempt", task.GetAttempt(), "count", count, "error", err)
+			})
+		}
+	}
+}
+
+// abort ends the worker after a panic. The attempt counts, so that one record cannot end all workers forever.
+func (w *worker) abort(task *pb.Task, panicked any) {
+	err := fmt.Errorf("taffrail: the handler did not return: %v", panicked)
+	w.client.logger.Error(err.Error(), "queue", w.queue, "stack", string(debug.Stack()))
+	w.stop(err)
+	w.settler.add(failedTask(task.GetId(), err))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.panicked == nil {
+		w.panicked = panicked
+	}
+}
+
+func (w *worker) receive(response *pb.WorkResponse) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(response.GetLost()) > 0 {
+		w.releaseLocked()
+	}
+	w.resume, w.waiting = response.GetResume(), append(w.waiting, response.GetTasks()...)
+	if w.err != nil {
+		w.releaseLocked()
+	}
+	for range w.waiting {
+		w.ready.Signal()
+	}
+}
+
+// release returns the tasks that no handler has begun.
+func (w *worker) release() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.releaseLocked()
+}
+
+func (w *worker) releaseLocked() {
+	for _, task := range w.waiting {
+		w.settler.add(&pb.SettleRequest{Release: []string{task.GetId()}})
+	}
+	w.waiting = nil
+}
+
+// stop lets no further task begin. It has no effect with nil.
+func (w *worker) stop(why error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if why == nil || w.err != nil {
+		return
+	}
+	if w.err = why; w.resume != "" {
+		w.settler.add(&pb.SettleRequest{Stop: w.resume})
+	}
+	w.releaseLocked()
+	w.ready.Broadcast()
+}
+
+func taskOf(task *pb.Task) *Task {
+	found := task.GetRecord()
+	record := Record{
+		Key: found.GetKey(), Value: found.GetValue(), Timestamp: time.UnixMilli(found.GetTimestampMs()), Partition: task.GetPartition(),
+		LeaderEpoch: found.GetLeaderEpoch(), Topic: task.GetTopic(), Offset: found.GetOffset(), AppendTime: time.UnixMilli(found.GetAppendTimeMs()),
+	}
+	for _, header := range found.GetHeaders() {
+		record.Headers = append(record.Headers, Header{header.GetKey(), header.GetValue()})
+	}
+	return &Task{record, int(task.GetAttempt())}
+}
+
+// failedTask returns the outcome of a handler's error.
+func failedTask(id string, err error) *pb.SettleRequest {
+	text := err.Error()
+	text = strings.ToValidUTF8(text[:min(len(text), maxErrorBytes)], "")
+	if _, ok := errors.AsType[rejection](err); ok {
+		return &pb.SettleRequest{Reject: []*pb.TaskRejection{{Id: id, Error: text}}}
+	}
+	later, isLater := errors.AsType[retryLater](err)
+	retry := &pb.TaskRetry{Id: id, Error: text, KeepAttempt: isLater}
+	if ms := min(later.delay, maxTaskDelay).Milliseconds(); later.delay > 0 {
+		retry.DelayMs = &ms
+	}
+	return &pb.SettleRequest{Retry: []*pb.TaskRetry{retry}}
+}
+
+func (c *Client) register(w *worker) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.closing {
+		c.workers[w] = true
+	}
+	return !c.closing
+}
+
+func (c *Client) unregister(w *worker) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.workers, w)
+}
+
+// awaitEnd waits until the outcomes are reported. A handler cannot wait for itself.
+func (w *worker) awaitEnd(ctx context.Context) error {
+	if w.handlers.hasCaller() {
+		return nil
+	}
+	select {
+	case <-w.ended:
+		return nil
+	case <-ctx.Done():
+		return fromContext(ctx, false)
+	}
+}

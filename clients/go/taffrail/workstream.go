@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+const (
+	workTick    = 500 * time.Millisecond
+	silentTicks = 10 // half of the lease. Ticks are counted, so that a pause of this process is no silence
+)
+
+// read keeps a Work stream open, so that the worker keeps its tasks. It returns only a final error.
+func (w *worker) read(ctx context.Context, concurrency int) error {
+	request := &pb.WorkRequest{Queue: w.queue, MaxTasks: int32(concurrency), MaxMessageBytes: maxMessageBytes}
+	outage := &health{logger: w.client.logger, who: "worker of queue " + w.queue}
+	for failures, isOver := 0, false; !isOver; {
+		failure := w.client.connection.use(ctx, func(ctx context.Context, channel *grpc.ClientConn) (err error) {
+			isOver, err = readTasks(ctx, channel, request, func(response *pb.WorkResponse) {
+				failures = 0
+				outage.answered()
+				w.receive(response)
+			})
+			return err
+		})
+		if ctx.Err() != nil {
+			return nil
+		} else if failure == nil {
+			continue
+		}
+		if w.release(); !failure.isPassing() {
+			return failure
+		}
+		failures++
+		outage.failed(failure, time.Now())
+		sleep(ctx, failure.backoff(failures))
+	}
+	return nil
+}
+
+// readTasks reads one stream. It reports whether the broker has ended it, because the worker has stopped.
+func readTasks(ctx context.Context, channel *grpc.ClientConn, request *pb.WorkRequest, receive func(*pb.WorkResponse)) (bool, error) {
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var ticks atomic.Int32
+	watching.Go(func() {
+		defer cancel()
+		for ctx.Err() == nil && ticks.Add(1) <= silentTicks {
+			sleep(ctx, workTick)
+		}
+	})
+	stream, err := pb.NewQueueServiceClient(channel).Work(ctx, proto.CloneOf(request))
+	for err == nil {
+		var response *pb.WorkResponse
+		if response, err = stream.Recv(); err == nil {
+			ticks.Store(0)
+			request.Resume = response.GetResume()
+			if receive(response); response.GetEnding() {
+				return false, nil
+			}
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return true, nil
+	}
+	return false, err
+}
+
+// settler reports outcomes: one call at a time, with all that wait. Thread-safe.
+type settler struct {
+	client *Client
+	queue  string
+	fail   func(error)
+	wake   chan struct{}
+	ended  chan struct{}
+	isLast atomic.Bool
+	err    error // of outcomes that were given up
+
+	mu      sync.Mutex
+	waiting *pb.SettleRequest // nil if there is none
+}
+
+func newSettler(c *Client, queue string, fail func(error)) *settler {
+	return &settler{client: c, queue: queue, fail: fail, wake: make(chan struct{}, 1), ended: make(chan struct{})}
+}
+
+func (s *settler) add(outcome *pb.SettleRequest) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.waiting == nil {
+		s.waiting = &pb.SettleRequest{Queue: s.queue}
+	}
+	proto.Merge(s.waiting, outcome)
+	s.notify()
+}
+
+func (s *settler) notify() {
+	select {
+	case s.wake <- struct{}{}:
+	default:
+	}
+}
+
+// finish waits until all outcomes are reported, or a further request timeout has passed.
+func (s *settler) finish() error {
+	s.isLast.Store(true)
+	s.notify()
+	<-s.ended
+	return s.err
+}
+
+func (s *settler) run() {
+	defer close(s.ended)
+	for {
+		isLast := s.isLast.Load()
+		s.mu.Lock()
+		request := s.waiting
+		s.waiting = nil
+		s.mu.Unlock()
+		if request != nil {
+			s.send(request)
+		} else if isLast {
+			return
+		} else {
+			<-s.wake
+		}
+	}
+}
+
+func (s *settler) send(request *pb.SettleRequest) {
+	c := s.client.connection
+	var response *pb.SettleResponse
+	call := func(ctx context.Context) *Error {
+		return c.lend(ctx, true, func(ctx context.Context, channel *grpc.ClientConn) (err error) {
+			response, err = pb.NewQueueServiceClient(channel).Settle(ctx, request)
+			return err
+		})
+	}
+	failure := repeat(context.Background(), c.timeout, false, call)
+	for failure != nil && failure.isPassing() && !s.isLast.Load() {
+		sleep(c.life, workTick)
+		failure = repeat(context.Background(), c.timeout, false, call)
+	}
+	if count := len(request.GetDone()) + len(request.GetRetry()) + len(request.GetReject()); failure != nil && count > 0 {
+		failure.Message = fmt.Sprintf("cannot report the outcomes of %d tasks, which may run again: %s", count, failure.Message)
+		s.err = failure
+		s.fail(failure)
+	}
+	late := slices.DeleteFunc(response.GetRefused(), func(each *pb.RefusedOutcome) bool { return slices.Contains(request.GetRelease(), each.GetId()) })
+	if len(late) > 0 {
+		s.client.logger.Warn("taffrail: lost tasks, whose records may run twice", "queue", s.queue, "count", len(late), "cause", late[0].GetCause())
+	}
+}

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.control;
+
+import io.taffrail.api.v1.DeleteQueueRequest;
+import io.taffrail.api.v1.DescribeQueueRequest;
+import io.taffrail.api.v1.ListQueuesRequest;
+import io.taffrail.api.v1.ListQueuesResponse;
+import io.taffrail.api.v1.PutMode;
+import io.taffrail.api.v1.PutQueueRequest;
+import io.taffrail.api.v1.QueuePartition;
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.RedriveRequest;
+import io.taffrail.api.v1.RedriveResponse;
+import io.taffrail.api.v1.ResetQueueRequest;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.admin.QueueReset;
+import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.UnaryCall;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Admin calls about work queues. */
+public final class QueueCalls {
+    private final Connection connection;
+
+    QueueCalls(Connection connection) {
+        this.connection = connection;
+    }
+
+    /**
+     * Settings that a call has stored.
+     *
+     * @param previous settings before the call; empty if it has created the queue
+     */
+    public record Stored(QueueSettings settings, Optional<QueueSettings> previous) {}
+
+    public CompletableFuture<Reply<Stored>> create(
+            String queue, QueueSettings settings, StartFrom start, boolean validateOnly) {
+        return put(
+                request(queue, settings, validateOnly)
+                        .setMode(PutMode.PUT_MODE_CREATE)
+                        .setStart(GroupCalls.start(start)),
+                "create");
+    }
+
+    public CompletableFuture<Reply<Stored>> alter(
+            String queue, QueueSettings settings, boolean validateOnly) {
+        return put(request(queue, settings, validateOnly).setMode(PutMode.PUT_MODE_ALTER), "alter");
+    }
+
+    private static PutQueueRequest.Builder request(
+            String queue, QueueSettings settings, boolean validateOnly) {
+        PutQueueRequest.Builder request =
+                PutQueueRequest.newBuilder().setQueue(queue).setValidateOnly(validateOnly);
+        request.getSettingsBuilder()
+                .setTopic(settings.topic())
+                .setDeadTopic(settings.deadTopic())
+                .setOrdered(settings.ordered())
+                .setMaxAttempts(settings.maxAttempts())
+                .setBackoffMs(settings.backoff().toMillis())
+                .setMaxBackoffMs(settings.maxBackoff().toMillis())
+                .setTimeoutMs(settings.timeout().toMillis())
+                .setDelayMs(settings.delay().toMillis())
+                .setMaxOpen(settings.maxOpen());
+        return request;
+    }
+
+    private CompletableFuture<Reply<Stored>> put(PutQueueRequest.Builder request, String verb) {
+        return UnaryCall.read(
+                        connection,
+                        QueueServiceGrpc.getPutQueueMethod(),
+                        request.build(),
+                        cannot(verb, request.getQueue()))
+                .thenApply(
+                        answer ->
+                                new Reply<>(
+                                        answer,
+                                        new Stored(
+                                                settings(answer.getSettings()),
+                                                answer.hasPrevious()
+                                                        ? Optional.of(
+                                                                settings(answer.getPrevious()))
+                                                        : Optional.empty())));
+    }
+
+    public CompletableFuture<List<Reply<QueueDescription>>> list() {
+        return Pages.all(
+                        token ->
+                                UnaryCall.read(
+                                        connection,
+                                        QueueServiceGrpc.getListQueuesMethod(),
+                                        ListQueuesRequest.newBuilder().setPageToken(token).build(),
+                                        "cannot list queues"),
+                        ListQueuesResponse::getNextPageToken)
+                .thenApply(
+                        pages ->
+                                Reply.each(
+                                        Pages.join(pages, ListQueuesResponse::getQueuesList),
+                                        queue -> description(queue, List.of())));
+    }
+
+    public CompletableFuture<Reply<QueueDescription>> describe(String queue) {
+        return UnaryCall.read(
+                        connection,
+                        QueueServiceGrpc.getDescribeQueueMethod(),
+                        DescribeQueueRequest.newBuilder().setQueue(queue).build(),
+                        cannot("describe", queue))
+                .thenApply(
+                        answer ->
+                                new Reply<>(
+                                        answer,
+                                        description(
+                                                answer.getQueue(), answer.getPartitionsList())));
+    }
+
+    /**
+     * Sends no redrive twice, because letters that have died again in between would run once more.
+     */
+    public CompletableFuture<Reply<Long>> redrive(String queue, boolean validateOnly) {
+        return UnaryCall.ask(
+                        connection,
+                        QueueServiceGrpc.getRedriveMethod(),
+                        RedriveRequest.newBuilder()
+                                .setQueue(queue)
+                                .setValidateOnly(validateOnly)
+                                .build(),
+                        validateOnly,
+                        cannot("redrive", queue))
+                .thenApply(answer -> Reply.of(answer, RedriveResponse::getDeadLetterCount));
+    }
+
+    public CompletableFuture<List<Reply<QueueReset>>> reset(
+            String queue, StartFrom to, boolean validateOnly) {
+        return UnaryCall.ask(
+                        connection,
+                        QueueServiceGrpc.getResetQueueMethod(),
+                        ResetQueueRequest.newBuilder()
+                                .setQueue(queue)
+                                .setTo(GroupCalls.start(to))
+                                .setValidateOnly(validateOnly)
+                                .build(),
+                        validateOnly,
+                        cannot("reset", queue))
+                .thenApply(
+                        answer ->
+                                Reply.each(
+                                        answer.getPartitionsList(),
+                                        each ->
+                                                new QueueReset(
+                                                        each.getPartition(),
+                                                        each.getPreviousOffset(),
+                                                        each.getOffset(),
+                                                        each.getDroppedCount())));
+    }
+
+    public CompletableFuture<Void> delete(String queue) {
+        return UnaryCall.write(
+                        connection,
+                        QueueServiceGrpc.getDeleteQueueMethod(),
+                        DeleteQueueRequest.newBuilder().setQueue(queue).build(),
+                        cannot("delete", queue))
+                .thenAccept(done -> {});
+    }
+
+    private static String cannot(String verb, String queue) {
+        return "cannot %s queue '%s'".formatted(verb, queue);
+    }
+
+    private static QueueSettings settings(io.taffrail.api.v1.QueueSettings settings) {
+        return new QueueSettings(
+                settings.getTopic(),
+                settings.getDeadTopic(),
+                settings.getOrdered(),
+                settings.getMaxAttempts(),
+                Duration.ofMillis(settings.getBackoffMs()),
+                Duration.ofMillis(settings.getMaxBackoffMs()),
+                Duration.ofMillis(settings.getTimeoutMs()),
+                Duration.ofMillis(settings.getDelayMs()),
+                settings.getMaxOpen());
+    }
+
+    private static QueueDescription description(
+            io.taffrail.api.v1.QueueDescription queue, List<QueuePartition> partitions) {
+        return new QueueDescription(
+                queue.getQueue(),
+                settings(queue.getSettings()),
+                queue.getWorkerCount(),
+                optional(queue.hasUnreadCount(), queue.getUnreadCount()),
+                queue.getWaitingCount(),
+                queue.getDelayedCount(),
+                queue.getHeldCount(),
+                queue.getDyingCount(),
+                optional(queue.hasDeadLetterCount(), queue.getDeadLetterCount()),
+                queue.getDeadTotal(),
+                queue.getExpiredTotal(),
+                queue.hasOldestAgeMs()
+                        ? Optional.of(Duration.ofMillis(queue.getOldestAgeMs()))
+                        : Optional.empty(),
+                queue.getProblem(),
+                partitions.stream().map(QueueCalls::partition).toList());
+    }
+
+    private static QueueDescription.Partition partition(QueuePartition each) {
+        return new QueueDescription.Partition(
+                PartitionRef.of(each.getTopic(), each.getPartition()),
+                each.getUnfinishedOffset(),
+                each.getNextOffset(),
+                optional(each.hasEndOffset(), each.getEndOffset()),
+                each.getOpenCount(),
+                optional(each.hasRedriveOffset(), each.getRedriveOffset()));
+    }
+
+    private static OptionalLong optional(boolean isPresent, long value) {
+        return isPresent ? OptionalLong.of(value) : OptionalLong.empty();
+    }
+}

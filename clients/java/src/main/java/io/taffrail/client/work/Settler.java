@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.work;
+
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.RefusedOutcome;
+import io.taffrail.api.v1.SettleRequest;
+import io.taffrail.api.v1.SettleResponse;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.UnaryCall;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+
+/**
+ * Sender of a worker's outcomes. It makes one call at a time, with all outcomes that wait, and
+ * repeats it through an outage. Thread-safe.
+ */
+final class Settler {
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    private final Connection connection;
+    private final String queue;
+    private final Consumer<TaffrailException> onFailure;
+    private SettleRequest.Builder waiting = SettleRequest.newBuilder();
+    private CompletableFuture<Void> stored = CompletableFuture.completedFuture(null);
+    private boolean isLast;
+
+    /**
+     * @param onFailure receives the reason why outcomes are given up
+     */
+    Settler(Connection connection, String queue, Consumer<TaffrailException> onFailure) {
+        this.connection = connection;
+        this.queue = queue;
+        this.onFailure = onFailure;
+    }
+
+    synchronized void add(SettleRequest outcome) {
+        waiting.mergeFrom(outcome);
+        if (stored.isDone()) {
+            stored = new CompletableFuture<>();
+            sendWaiting();
+        }
+    }
+
+    /** Ends the repeating after one more request timeout. Completes when no outcome waits. */
+    synchronized CompletableFuture<Void> finish() {
+        isLast = true;
+        return stored;
+    }
+
+    private synchronized void sendWaiting() {
+        SettleRequest request = waiting.build();
+        waiting = SettleRequest.newBuilder();
+        if (request.equals(SettleRequest.getDefaultInstance())) {
+            stored.complete(null);
+        } else {
+            send(request.toBuilder().setQueue(queue).build());
+        }
+    }
+
+    private void send(SettleRequest request) {
+        var unused =
+                UnaryCall.read(
+                                connection,
+                                QueueServiceGrpc.getSettleMethod(),
+                                request,
+                                "cannot report the outcomes of tasks of queue "
+                                        + queue
+                                        + ", so these may run again")
+                        .whenComplete(
+                                (response, thrown) -> {
+                                    if (thrown == null) {
+                                        warnOfRefusals(request, response);
+                                        sendWaiting();
+                                    } else {
+                                        onFailed(
+                                                request,
+                                                (TaffrailException)
+                                                        (thrown instanceof CompletionException
+                                                                ? thrown.getCause()
+                                                                : thrown));
+                                    }
+                                });
+    }
+
+    private void onFailed(SettleRequest request, TaffrailException why) {
+        boolean hasResults =
+                request.getDoneCount() + request.getRetryCount() + request.getRejectCount() > 0;
+        synchronized (this) {
+            if (why.retriable() && !isLast) {
+                connection.later(PAUSE, () -> send(request));
+                return;
+            }
+        }
+        if (hasResults) {
+            onFailure.accept(why);
+        }
+        sendWaiting();
+    }
+
+    private void warnOfRefusals(SettleRequest request, SettleResponse response) {
+        List<RefusedOutcome> late =
+                response.getRefusedList().stream()
+                        .filter(each -> !request.getReleaseList().contains(each.getId()))
+                        .toList();
+        if (!late.isEmpty()) {
+            HealthLog.LOG.warn(
+                    "queue {}: lost {} tasks, whose records may run twice: {}",
+                    queue,
+                    late.size(),
+                    late.get(0).getCause());
+        }
+    }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+// Calls of one worker: its stream of tasks, and the reports of their outcomes.
+import { create, type MessageInitShape } from "@bufbuild/protobuf";
+
+import { type Channel, MAX_MESSAGE_BYTES } from "./channel.js";
+import type { Connection } from "./connection.js";
+import { asFailure, backoffMs, isPassing, TaffrailError } from "./errors.js";
+import {
+  QueueService,
+  type SettleRequest,
+  SettleRequestSchema,
+  type WorkResponse,
+} from "./generated/taffrail/v1/queue_service_pb.js";
+import { Outage } from "./log.js";
+
+const TICK_MS = 500;
+/** Half of the lease. Ticks are counted, so that a pause of this process is no silence. */
+const SILENT_TICKS = 10;
+
+export type Outcome = MessageInitShape<typeof SettleRequestSchema>;
+
+export interface TaskListener {
+  receive(response: WorkResponse): void;
+  /** Called when a stream has broken, so that the worker may have lost its tasks. */
+  broken(): void;
+}
+
+/** Keeps a Work stream open until the signal, so that the worker keeps its tasks. Rejects with a final error. */
+export async function readTasks(
+  connection: Connection,
+  terms: { queue: string; maxTasks: number },
+  listener: TaskListener,
+  signal: AbortSignal,
+): Promise<void> {
+  const outage = new Outage(`the worker of queue ${terms.queue}`, connection.log);
+  let [resume, failures] = ["", 0];
+
+  /** Resolves with true if another stream must follow. */
+  const readOne = (channel: Channel): Promise<boolean> => {
+    let ticks = 0;
+    const watch = setInterval(() => {
+      if (++ticks >= SILENT_TICKS) channel.cancel("the broker stopped responding");
+    }, TICK_MS);
+    return new Promise<boolean>((resolve, reject) => {
+      const request = { ...terms, resume, maxMessageBytes: MAX_MESSAGE_BYTES };
+      const ended = channel.responses(QueueService.method.work, request, (response) => {
+        [ticks, failures, resume] = [0, 0, response.resume];
+        connection.reached();
+        outage.reached(performance.now());
+        listener.receive(response);
+        if (response.ending) resolve(true);
+      });
+      ended.then(() => resolve(false), reject);
+    }).finally(() => clearInterval(watch));
+  };
+
+  while (!signal.aborted) {
+    try {
+      if (!(await connection.use(readOne, signal))) return;
+    } catch (thrown) {
+      if (signal.aborted) return;
+      const error = asFailure(thrown);
+      listener.broken();
+      if (!isPassing(error)) throw error;
+      outage.failed(error, performance.now());
+      await connection.sleep(backoffMs(++failures, error), signal);
+    }
+  }
+}
+
+/** Sender of outcomes: one call at a time, with all that wait. It repeats a call through an outage. */
+export class Settler {
+  #waiting: SettleRequest[] = [];
+  #sending?: Promise<void>;
+  #isLast = false;
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly queue: string,
+    private readonly fail: (error: TaffrailError) => void,
+  ) {}
+
+  add(outcome: Outcome): void {
+    this.#waiting.push(create(SettleRequestSchema, outcome));
+    this.#sending ??= this.#sendAll();
+  }
+
+  /** Resolves when all outcomes are reported, or a further request timeout has passed. */
+  async finish(): Promise<void> {
+    this.#isLast = true;
+    await this.#sending;
+  }
+
+  async #sendAll(): Promise<void> {
+    await new Promise(setImmediate); // handlers that end in the same turn share the call
+    while (this.#waiting.length > 0) {
+      const all = this.#waiting.splice(0);
+      await this.#send(
+        create(SettleRequestSchema, {
+          queue: this.queue,
+          done: all.flatMap((each) => each.done),
+          retry: all.flatMap((each) => each.retry),
+          reject: all.flatMap((each) => each.reject),
+          release: all.flatMap((each) => each.release),
+          stop: all.find((each) => each.stop)?.stop,
+        }),
+      );
+    }
+    this.#sending = undefined;
+  }
+
+  async #send(request: SettleRequest): Promise<void> {
+    for (;;) {
+      try {
+        const { refused } = await this.connection.callOften(QueueService.method.settle, request);
+        const late = refused.filter(({ id }) => !request.release.includes(id));
+        if (late[0]) {
+          const { cause } = late[0];
+          this.connection.log.tally(
+            `lost tasks of ${this.queue}`,
+            late.length,
+            (count) => `queue ${this.queue}: lost ${count} tasks, whose records may run twice: ${cause}`,
+          );
+        }
+        return;
+      } catch (thrown) {
+        const error = asFailure(thrown);
+        if (!isPassing(error) || this.#isLast) return this.#giveUp(request, error);
+        await this.connection.sleep(TICK_MS);
+      }
+    }
+  }
+
+  #giveUp({ done, retry, reject }: SettleRequest, { details, code, reason }: TaffrailError): void {
+    const count = done.length + retry.length + reject.length;
+    const lost = `cannot report the outcomes of ${count} tasks, which may run again`;
+    if (count > 0) this.fail(new TaffrailError(`${lost}: ${details}`, code, reason));
+  }
+}

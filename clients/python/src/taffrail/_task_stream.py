@@ -1,0 +1,141 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Calls of one worker: its stream of tasks, and the reports of their outcomes."""
+
+import collections
+import threading
+import time
+from collections.abc import Callable
+from typing import Any
+
+from taffrail import _errors
+from taffrail._connection import MAX_MESSAGE_BYTES, Connection, Line, backoff
+from taffrail._errors import TaffrailError
+from taffrail._outage import LOG, Outage
+from taffrail._waiting import Signal, block
+from taffrail.v1 import queue_service_pb2 as wire
+from taffrail.v1.queue_service_pb2_grpc import QueueServiceStub
+
+TICK_SECONDS = 0.1
+# Half of the lease. Ticks are counted, so that a pause of this process is no silence.
+_SILENT_TICKS = 50
+_PAUSE_SECONDS = 0.5
+
+
+class TaskStream:
+    """Work stream. `run` opens it again after passing failures, so the worker keeps its tasks."""
+
+    def __init__(self, connection: Connection, queue: str, max_tasks: int) -> None:
+        self._connection = connection
+        self._request = wire.WorkRequest(
+            queue=queue, max_tasks=max_tasks, max_message_bytes=MAX_MESSAGE_BYTES
+        )
+        self._outage = Outage(f"the worker of queue {queue}")
+        self._call: Any = None
+        self._silent_ticks = self._failures = 0
+        self._closed = threading.Event()
+
+    def run(self, receive: Callable[[wire.WorkResponse], None], broken: Callable[[], None]) -> None:
+        """Returns when the worker has ended, and raises a final error."""
+        while not self._closed.is_set():
+            try:
+                if not self._read(receive):
+                    return
+            except TaffrailError as error:
+                if self._closed.is_set():
+                    return
+                broken()
+                if not _errors.is_passing(error):
+                    raise
+                self._failures += 1
+                self._outage.failed(error)
+                self._closed.wait(backoff(self._failures, error))
+
+    def _read(self, receive: Callable[[wire.WorkResponse], None]) -> bool:
+        """Reads one stream, and returns whether another one must follow."""
+        connection = self._connection
+        with connection.channel() as channel:
+            if not connection.greeted:
+                connection.probe(channel, _SILENT_TICKS * TICK_SECONDS)
+            self._silent_ticks = 0
+            self._call = QueueServiceStub(channel).Work(self._request, metadata=connection.headers)
+            if self._closed.is_set():
+                return False
+            for response in self._call:
+                self._silent_ticks = self._failures = 0
+                connection.on_answer()
+                self._outage.recovered()
+                self._request.resume = response.resume
+                receive(response)
+                if response.ending:
+                    return True
+        return False
+
+    def tick(self) -> None:
+        """Leaves a broker that does not answer."""
+        self._silent_ticks += 1
+        if self._silent_ticks >= _SILENT_TICKS and self._call:
+            self._call.cancel()
+
+    def close(self) -> None:
+        self._closed.set()
+        if self._call:
+            self._call.cancel()
+
+
+class Settler:
+    """Sender of outcomes: one call at a time, with all that wait. Safe in signal handlers."""
+
+    def __init__(self, connection: Connection, queue: str) -> None:
+        self._connection, self._queue = connection, queue
+        self._waiting: collections.deque[wire.SettleRequest] = collections.deque()
+        self._changed = Signal()
+        self._is_last = False
+
+    def add(self, outcome: wire.SettleRequest) -> None:
+        self._waiting.append(outcome)
+        self._changed.notify()
+
+    def finish(self) -> None:
+        """Lets `run` end when nothing waits, or when a further request timeout has passed."""
+        self._is_last = True
+        self._changed.notify()
+
+    def run(self, fail: Callable[[TaffrailError], None]) -> None:
+        line = Line(self._connection)
+        try:
+            while True:
+                wait, is_last = self._changed.wait(), self._is_last
+                if self._waiting:
+                    self._send(self._take(), line, fail)
+                elif is_last:
+                    return
+                else:
+                    block(wait)
+        finally:
+            line.close()
+
+    def _take(self) -> wire.SettleRequest:
+        request = wire.SettleRequest(queue=self._queue)
+        for _ in range(len(self._waiting)):
+            request.MergeFrom(self._waiting.popleft())
+        return request
+
+    def _send(
+        self, request: wire.SettleRequest, line: Line, fail: Callable[[TaffrailError], None]
+    ) -> None:
+        while True:
+            try:
+                response = self._connection.call(QueueServiceStub, "Settle", request, line=line)
+                break
+            except TaffrailError as error:
+                if _errors.is_passing(error) and not self._is_last:
+                    time.sleep(_PAUSE_SECONDS)
+                    continue
+                if count := len(request.done) + len(request.retry) + len(request.reject):
+                    lost = f"cannot report the outcomes of {count} tasks, which may run again"
+                    error.message = f"{lost}: {error.message}"
+                    fail(error)
+                return
+        if late := [each for each in response.refused if each.id not in request.release]:
+            message = "queue %s: lost %d tasks, whose records may run twice: %s"
+            LOG.warning(message, self._queue, len(late), late[0].cause)

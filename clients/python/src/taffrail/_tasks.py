@@ -1,0 +1,63 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tasks of a work queue, and the outcomes of their handlers. Pure."""
+
+from typing import NamedTuple, TypedDict
+
+from taffrail._policy import RetryLater, find
+from taffrail._records import Record
+from taffrail._retries import describe
+from taffrail.v1 import queue_service_pb2 as wire
+
+_MAX_DELAY_MS = 365 * 86_400_000
+
+
+class Task(NamedTuple):
+    """One attempt at a record. `attempt` counts from 1."""
+
+    record: Record
+    attempt: int
+
+
+class Reject(Exception):
+    """Raised by the handler of a task that can never succeed. It becomes a dead letter at once."""
+
+
+class QueueOptions(TypedDict, total=False):
+    """Settings of a queue, as QueueSettings in the API describes them."""
+
+    dead_topic: str
+    ordered: bool
+    max_attempts: int
+    backoff_ms: int
+    max_backoff_ms: int
+    timeout_ms: int
+    delay_ms: int
+    max_open: int
+
+
+def task_of(task: wire.Task) -> Task:
+    found = task.record
+    record = Record(
+        task.topic,
+        task.partition,
+        found.offset,
+        found.key if found.HasField("key") else None,
+        found.value if found.HasField("value") else None,
+        [(header.key, header.value) for header in found.headers],
+        found.timestamp_ms,
+        found.append_time_ms,
+        found.leader_epoch,
+    )
+    return Task(record, task.attempt)
+
+
+def failed(task_id: str, error: Exception) -> wire.SettleRequest:
+    """Returns the outcome of a handler that has raised."""
+    if find(Reject, error):
+        return wire.SettleRequest(reject=[wire.TaskRejection(id=task_id, error=describe(error))])
+    retry = wire.TaskRetry(id=task_id, error=describe(error))
+    if later := find(RetryLater, error):
+        retry.keep_attempt = True
+        if later.seconds is not None:
+            retry.delay_ms = int(min(later.seconds * 1000, _MAX_DELAY_MS))
+    return wire.SettleRequest(retry=[retry])
