@@ -8,19 +8,27 @@
 @import io.taffrail.console.pages.Paged
 @import io.taffrail.console.pages.PartitionRow
 @import io.taffrail.console.pages.ReplicaMark
+@import io.taffrail.console.pages.TierFigures
 @import io.taffrail.console.web.Parameters
+@import java.util.List
 @import java.util.Optional
 @param Frame frame
 @param Parameters query
 @param TopicDescription topic
 @param Optional<Throughput.Rates> rates
 @param Paged<PartitionRow> partitions
+!{boolean tiered = topic.tierId().isPresent();}
 @template.part.layout(frame = frame, title = topic.topic(), content = @`
   @template.part.topicHead(frame = frame, topic = topic)
   <dl id="figures" class="stats" hx-swap-oob="true">
     @template.part.stat(label = "Partitions", value = count(topic.partitionCount()))
     @template.part.stat(label = "Replicas", value = count(topic.replicationFactor()))
-    @template.part.stat(label = "Size", value = bytes((double) topic.partitions().stream().mapToLong(each -> new PartitionRow(each).size().orElse(0)).sum()))
+    @template.part.stat(label = tiered ? "Local size" : "Size", value = bytes((double) topic.partitions().stream().mapToLong(each -> new PartitionRow(each).size().orElse(0)).sum()))
+    @if(tiered)
+      !{TierFigures sums = TierFigures.of(topic.partitions());}
+      @template.part.stat(label = "Remote size", value = sums.remoteSize())
+      @template.part.stat(label = "Upload lag", value = sums.uploadLag())
+    @endif
     @template.part.rates(rates = rates)
   </dl>
   <section class="card">
@@ -28,7 +36,11 @@
     <div class="scroll"><table id="partitions" hx-swap-oob="true">
       <thead><tr>
         <th>Partition</th><th>Replicas on brokers</th><th>In sync</th><th class="num">First offset</th><th class="num">Next offset</th>
-        <th class="num">Replica lag</th><th class="num">Size</th>
+        <th class="num">Replica lag</th><th class="num">${tiered ? "Local size" : "Size"}</th>
+        @if(tiered)
+          <th class="num" title="Earlier records are read from the object store">Local start</th><th class="num">Remote size</th>
+          <th class="num" title="Time for which the oldest closed segment has waited">Upload lag</th>
+        @endif
       </tr></thead>
       <tbody>
       @for(PartitionRow row : partitions.items())
@@ -50,6 +62,12 @@
           <td class="num">${count(row.end())}</td>
           <td class="num">${count(row.lag())}</td>
           <td class="num">${row.size().isPresent() ? bytes((double) row.size().getAsLong()) : UNKNOWN}</td>
+          @if(tiered)
+            !{TierFigures figures = TierFigures.of(List.of(partition));}
+            <td class="num">${count(row.localStart())}</td>
+            <td class="num">${figures.remoteSize()}</td>
+            <td class="num">${figures.uploadLag()}</td>
+          @endif
         </tr>
       @endfor
       </tbody>

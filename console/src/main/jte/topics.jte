@@ -8,6 +8,7 @@
 @param Frame frame
 @param Parameters query
 @param Paged<TopicRow> topics
+@param boolean tiered
 @template.part.layout(frame = frame, title = "Topics", content = @`
   <div class="title">
     <h1>Topics</h1>
@@ -25,7 +26,11 @@
         @template.part.sortable(frame = frame, query = query, column = "partitions", label = "Partitions")
         <th class="num">Replicas</th>
         @template.part.sortable(frame = frame, query = query, column = "offsets", label = "Offsets")
-        @template.part.sortable(frame = frame, query = query, column = "size", label = "Size")
+        @template.part.sortable(frame = frame, query = query, column = "size", label = tiered ? "Local size" : "Size")
+        @if(tiered)
+          @template.part.sortable(frame = frame, query = query, column = "remote", label = "Remote size")
+          <th class="num">Upload lag</th>
+        @endif
         @template.part.sortable(frame = frame, query = query, column = "records", label = "Records/s")
         @template.part.sortable(frame = frame, query = query, column = "in", label = "In")
         @template.part.sortable(frame = frame, query = query, column = "out", label = "Out")
@@ -44,6 +49,10 @@
           <td class="num">${sums.topic().replicationFactor()}</td>
           <td class="num">${row.atLeast(count(sums.offsetCount()))}</td>
           <td class="num">${row.atLeast(bytes((double) sums.sizeBytes()))}</td>
+          @if(tiered)
+            <td class="num">${sums.uploadLag().isPresent() ? row.atLeast(bytes((double) sums.remoteBytes())) : UNKNOWN}</td>
+            <td class="num">${sums.uploadLag().map(lag -> row.atLeast(duration(lag))).orElse(UNKNOWN)}</td>
+          @endif
           <td class="num">${row.rates().map(known -> rate(known.records())).orElse(UNKNOWN)}</td>
           <td class="num">${row.rates().map(known -> byteRate(known.bytesIn())).orElse(UNKNOWN)}</td>
           <td class="num">${row.rates().map(known -> byteRate(known.bytesOut())).orElse(UNKNOWN)}</td>

@@ -36,6 +36,7 @@
       @template.part.tab(href = "./", label = "Cluster", current = frame.section().equals("/"))
       @template.part.tab(href = "./topics", label = "Topics", current = frame.section().equals("/topics"))
       @template.part.tab(href = "./groups", label = "Groups", current = frame.section().equals("/groups"))
+      @template.part.tab(href = "./queues", label = "Queues", current = frame.section().equals("/queues"))
       @template.part.tab(href = "./access", label = "Access", current = frame.section().equals("/access"))
     </nav>
   @endif

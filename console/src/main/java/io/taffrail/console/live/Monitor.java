@@ -12,6 +12,7 @@ import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupLag;
 import io.taffrail.client.admin.HealthVerdict;
+import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicStatistics;
@@ -145,6 +146,14 @@ public final class Monitor {
 
     public Reading<WriterListing> writers(String groupId) {
         return reading("writers", groupId, () -> admin.describeWriters(groupId));
+    }
+
+    public Reading<List<QueueDescription>> queues() {
+        return reading("queues", "", admin::listQueues);
+    }
+
+    public Reading<QueueDescription> queue(String name) {
+        return reading("queue", name, () -> admin.describeQueue(name));
     }
 
     public Reading<Caller> caller() {

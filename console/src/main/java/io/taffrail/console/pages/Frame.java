@@ -50,6 +50,9 @@ public final class Frame {
         if (path.startsWith("/topic") || path.startsWith("/record")) {
             return "/topics";
         }
+        if (path.startsWith("/queue")) {
+            return "/queues";
+        }
         return path.startsWith("/group") ? "/groups" : path.equals("/broker") ? "/" : path;
     }
 

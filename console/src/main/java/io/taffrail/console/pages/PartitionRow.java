@@ -3,6 +3,7 @@ package io.taffrail.console.pages;
 
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
+import io.taffrail.client.admin.PartitionTier;
 import io.taffrail.client.admin.ReplicaProgress;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -27,6 +28,10 @@ public record PartitionRow(PartitionDescription partition) {
 
     public OptionalLong size() {
         return progress().flatMapToLong(each -> each.sizeBytes().stream()).max();
+    }
+
+    public OptionalLong localStart() {
+        return partition.tier().stream().mapToLong(PartitionTier::localStartOffset).findAny();
     }
 
     private Stream<ReplicaProgress> progress() {

@@ -50,6 +50,9 @@ public final class Routes implements Site.Pages {
         pages.put("/groups", GroupPages::list);
         pages.put("/group", GroupPages::one);
         pages.put("/groups/transactions", GroupPages::transactions);
+        pages.put("/queues", QueuePages::list);
+        pages.put("/queue", QueuePages::one);
+        pages.put("/queue/dead", QueuePages::deadLetters);
         pages.put("/access", AccessPage::show);
         changes.put("/topics/create", TopicForms::create);
         changes.put("/topic/alter", TopicForms::alter);
@@ -59,6 +62,8 @@ public final class Routes implements Site.Pages {
         changes.put("/records/send", RecordPages::send);
         changes.put("/group/reset", GroupPages::reset);
         changes.put("/group/delete", GroupPages::delete);
+        changes.put("/queue/redrive", QueuePages::redrive);
+        changes.put("/queue/delete", QueuePages::delete);
     }
 
     @Override

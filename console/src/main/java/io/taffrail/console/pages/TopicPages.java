@@ -29,19 +29,33 @@ final class TopicPages {
                         .map(each -> new TopicRow(each, rates.of(each.topic().topic())))
                         .sorted(order(query))
                         .toList();
-        visit.render("topics", "topics", Paged.of(rows, query, ROWS));
+        visit.render(
+                "topics",
+                "topics",
+                Paged.of(rows, query, ROWS),
+                "tiered",
+                rows.stream().anyMatch(row -> row.sums().uploadLag().isPresent()));
     }
 
     /** Returns the order of a column, the largest first. The list is ordered by name already. */
     private static Comparator<TopicRow> order(Parameters query) {
         String column =
                 query.choice(
-                        "sort", "name", "partitions", "size", "offsets", "records", "in", "out");
+                        "sort",
+                        "name",
+                        "partitions",
+                        "size",
+                        "remote",
+                        "offsets",
+                        "records",
+                        "in",
+                        "out");
         return Comparator.comparingDouble(
                 row ->
                         -switch (column) {
                             case "partitions" -> (double) row.sums().topic().partitionCount();
                             case "size" -> (double) row.sums().sizeBytes();
+                            case "remote" -> (double) row.sums().remoteBytes();
                             case "offsets" -> (double) row.sums().offsetCount();
                             case "records" ->
                                     row.rates().map(Throughput.Rates::records).orElse(0.0);

@@ -10,6 +10,7 @@ import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
 import io.taffrail.console.web.Refusal;
 import io.taffrail.model.config.Quantity;
+import io.taffrail.model.config.TopicSetting;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,8 +29,33 @@ import java.util.Set;
  * @param sentence the same for the user, with the cause
  */
 public record Forecast(OptionalLong records, String sentence) {
-    /** Asks the cluster. Returns empty if the topic would keep as much as now. */
+    private static final String TIERED = TopicSetting.REMOTE_STORAGE_ENABLE.key();
+
+    /**
+     * Asks the cluster. Returns empty if the topic would keep as much as now, also in the object
+     * store.
+     */
     public static Optional<Forecast> of(
+            TaffrailClient client, String name, Map<String, String> set, Set<String> unset) {
+        Optional<Forecast> ofRecords = ofRecords(client, name, set, unset);
+        boolean endsTiering =
+                (unset.contains(TIERED) || "false".equals(set.get(TIERED)))
+                        && TaffrailClient.await(client.admin().describeTopic(name))
+                                .tierId()
+                                .isPresent();
+        if (!endsTiering) {
+            return ofRecords;
+        }
+        // This alone deletes no record: the cluster refuses it while one is only in the store.
+        return Optional.of(
+                new Forecast(
+                        ofRecords.map(Forecast::records).orElse(OptionalLong.of(0)),
+                        "topic '%s' would no longer be tiered. That deletes its objects in the store, so it cannot be restored from there"
+                                        .formatted(name)
+                                + ofRecords.map(more -> ". Also, " + more.sentence()).orElse("")));
+    }
+
+    private static Optional<Forecast> ofRecords(
             TaffrailClient client, String name, Map<String, String> set, Set<String> unset) {
         if (!Keeping.dependsOn(set.keySet()) && !Keeping.dependsOn(unset)) {
             return Optional.empty();
@@ -60,10 +86,7 @@ public record Forecast(OptionalLong records, String sentence) {
                             PartitionRef.of(name, partition.partition()),
                             offsets.logStartOffset(),
                             offsets.logEndOffset()),
-                    partition.replicas().stream()
-                            .flatMap(replica -> replica.progress().stream())
-                            .flatMapToLong(progress -> progress.sizeBytes().stream())
-                            .max());
+                    retainedBytes(partition));
         }
         long all = sizes.keySet().stream().mapToLong(Range::size).sum();
         long records = after.compactsMoreThan(before) ? all : outside(client, sizes, after);
@@ -79,6 +102,18 @@ public record Forecast(OptionalLong records, String sentence) {
                                 records,
                                 all);
         return Optional.of(new Forecast(OptionalLong.of(records), rule + number));
+    }
+
+    /** Returns the size to which retention.bytes applies. An uploaded record counts once (S5). */
+    private static OptionalLong retainedBytes(PartitionDescription partition) {
+        if (partition.tier().isPresent()) {
+            return OptionalLong.of(
+                    partition.tier().get().remoteBytes() + partition.tier().get().pendingBytes());
+        }
+        return partition.replicas().stream()
+                .flatMap(replica -> replica.progress().stream())
+                .flatMapToLong(progress -> progress.sizeBytes().stream())
+                .max();
     }
 
     private static String rule(Keeping before, Keeping after) {

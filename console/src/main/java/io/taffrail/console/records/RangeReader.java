@@ -11,6 +11,7 @@ import io.taffrail.console.web.Refusal;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /** Reader of ranges in bounded memory. For one thread. */
 public final class RangeReader implements AutoCloseable {
@@ -56,23 +57,25 @@ public final class RangeReader implements AutoCloseable {
 
     private void readAssigned(RecordSink sink) throws IOException {
         long heardNanos = System.nanoTime();
+        // The consumer forgets a failure when the next attempt opens, which may then wait for an
+        // object store.
+        Optional<String> failure = Optional.empty();
         while (!consumer.isFinished()) {
             List<ConsumerRecord> records = consumer.poll(POLL);
             for (ConsumerRecord record : records) {
                 sink.accept(record);
             }
             pulse.beat();
+            if (consumer.lastFailure().isPresent()) {
+                failure = consumer.lastFailure().map(Throwable::getMessage);
+            }
             if (!records.isEmpty()) {
                 heardNanos = System.nanoTime();
+                failure = Optional.empty();
             } else if (System.nanoTime() - heardNanos > SILENCE.toNanos()) {
                 throw new Refusal(
                         503,
-                        consumer.lastFailure()
-                                .map(Throwable::getMessage)
-                                .orElse(
-                                        "No record has arrived for "
-                                                + SILENCE.toSeconds()
-                                                + " s."));
+                        failure.orElse("No record has arrived for " + SILENCE.toSeconds() + " s."));
             }
         }
     }

@@ -11,10 +11,12 @@ import com.microsoft.playwright.options.AriaRole;
 import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.RejectException;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.cluster.ClusterNode;
 import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
@@ -302,6 +304,38 @@ class ConsoleIT {
                 .lines()
                 .map(line -> line.replaceAll("\"(topic|leaderEpoch|appendTimeMs)\":[^,]*,", ""))
                 .toList();
+    }
+
+    @Test
+    void aDeadLetterShowsItsErrorAsTextAndIsRedriven() throws Exception {
+        fill("jobs", 1, 1);
+        client.admin().createQueue("chores", QueueSettings.of("jobs"), StartFrom.earliest()).join();
+        TaffrailClient worker = TaffrailClient.connect(cluster.bootstrap());
+        worker.work(
+                "chores",
+                task -> {
+                    worker.close();
+                    throw new RejectException(MARKUP);
+                },
+                1);
+        page.navigate("/queues");
+        click(AriaRole.LINK, "chores");
+        expect(page.locator("#dead-letters")).containsText(MARKUP);
+        expect(page.locator("#dead-letters")).containsText("v0;");
+        expect(page.locator("main img, main b")).hasCount(0);
+
+        page.waitForLoadState();
+        click(AriaRole.BUTTON, "Redrive");
+        click(AriaRole.BUTTON, "Redrive all");
+        expect(page.locator("#dead-letters")).containsText("No dead letter waits");
+        assertThat(client.admin().describeQueue("chores").join().unread()).hasValue(1);
+
+        page.navigate("/queue?queue=chores");
+        click(AriaRole.BUTTON, "Delete");
+        inDialog("[name=confirm]").fill("chores");
+        click(AriaRole.BUTTON, "Delete queue");
+        page.waitForURL("**/queues");
+        assertThat(client.admin().listQueues().join()).isEmpty();
     }
 
     @Test

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.pages;
+
+import io.taffrail.client.ConsumerSettings;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.console.records.DeadLetterRow;
+import io.taffrail.console.records.Range;
+import io.taffrail.console.records.RangeReader;
+import io.taffrail.console.values.Decoder;
+import io.taffrail.console.values.Form;
+import io.taffrail.console.web.Refusal;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Pages and forms of work queues. */
+final class QueuePages {
+    private static final int ROWS = 100;
+    private static final int DEAD_LETTERS = 50;
+
+    private QueuePages() {}
+
+    static void list(Visit visit) throws IOException {
+        List<QueueDescription> queues =
+                visit.need(visit.monitor().queues(), Visit.USUAL).stream()
+                        .filter(queue -> Paged.matches(visit.query(), queue.queue()))
+                        .toList();
+        visit.render("queues", "queues", Paged.of(queues, visit.query(), ROWS));
+    }
+
+    static void one(Visit visit) throws IOException {
+        QueueDescription queue =
+                visit.need(visit.monitor().queue(visit.query().required("queue")), Visit.USUAL);
+        visit.render(
+                "queue",
+                "queue",
+                queue,
+                "partitions",
+                Paged.of(queue.partitions(), visit.query(), ROWS));
+    }
+
+    /**
+     * Shows the newest dead letters that no redrive has covered. They are a part of their own,
+     * because the page renews its figures each second.
+     */
+    static void deadLetters(Visit visit) throws IOException {
+        QueueDescription queue =
+                TaffrailClient.await(visit.admin().describeQueue(visit.query().required("queue")));
+        String topic = queue.settings().deadTopic();
+        Decoder values =
+                new Decoder(Form.AUTO, visit.frame().types().ofValues(queue.settings().topic()));
+        List<DeadLetterRow> rows = new ArrayList<>();
+        try (RangeReader reader =
+                new RangeReader(
+                        visit.session().client(),
+                        ConsumerSettings.OutOfRangePolicy.NEAREST,
+                        () -> {})) {
+            reader.read(
+                    newest(queue).stream().toList(),
+                    record ->
+                            DeadLetterRow.of(record, queue.queue(), values)
+                                    .ifPresent(row -> rows.add(0, row)));
+        }
+        visit.render("part/deadLetters", "topic", topic, "rows", rows);
+    }
+
+    /** Returns the end of the dead topic's first partition, to which the broker appends. */
+    private static Optional<Range> newest(QueueDescription queue) {
+        return queue.partitions().stream()
+                .filter(each -> each.redriveOffset().isPresent())
+                .findFirst()
+                .map(
+                        dead -> {
+                            long end =
+                                    dead.endOffset()
+                                            .orElseThrow(
+                                                    () ->
+                                                            new Refusal(
+                                                                    503,
+                                                                    "The leader of the dead topic does not answer."));
+                            return new Range(
+                                    dead.partition(),
+                                    Math.max(dead.redriveOffset().getAsLong(), end - DEAD_LETTERS),
+                                    end);
+                        });
+    }
+
+    static void redrive(Visit visit) throws IOException {
+        String queue = visit.query().required("queue");
+        TaffrailClient.await(visit.admin().redriveQueue(queue));
+        visit.changed(Format.link("/queue", "queue", queue));
+    }
+
+    static void delete(Visit visit) throws IOException {
+        String queue = visit.query().required("queue");
+        Visit.requireName(visit.exchange().form(), queue);
+        TaffrailClient.await(visit.admin().deleteQueue(queue));
+        visit.changed(Format.link("/queues"));
+    }
+}

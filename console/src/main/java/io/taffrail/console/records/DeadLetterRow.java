@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.records;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.base.Ascii;
+import io.taffrail.client.ConsumerRecord;
+import io.taffrail.console.values.Decoder;
+import java.util.Optional;
+
+/**
+ * Dead letter as one line of a list. Its texts come from headers, which any producer may have
+ * written.
+ *
+ * @param origin topic, partition and offset of the record that has failed
+ */
+public record DeadLetterRow(
+        long offset,
+        long timestampMs,
+        String origin,
+        String attempts,
+        String error,
+        Payload key,
+        Payload value) {
+    private static final int MAX_CHARACTERS = 1_000;
+
+    /** Returns empty if the record is no dead letter of this queue. */
+    public static Optional<DeadLetterRow> of(ConsumerRecord record, String queue, Decoder values) {
+        if (!header(record, "origin-group").equals(queue)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new DeadLetterRow(
+                        record.offset(),
+                        record.timestampMs(),
+                        "%s-%s@%s"
+                                .formatted(
+                                        header(record, "origin-topic"),
+                                        header(record, "origin-partition"),
+                                        header(record, "origin-offset")),
+                        header(record, "attempts"),
+                        header(record, "error"),
+                        Payload.preview(record.key(), Decoder.AUTO),
+                        Payload.preview(record.value(), values)));
+    }
+
+    private static String header(ConsumerRecord record, String name) {
+        return record.headers().stream()
+                .filter(header -> header.key().equals("taffrail-" + name))
+                .reduce((first, last) -> last)
+                .map(
+                        header ->
+                                Payload.line(
+                                        Ascii.truncate(
+                                                new String(Payload.bytesOf(header), UTF_8),
+                                                MAX_CHARACTERS,
+                                                "…")))
+                .orElse("");
+    }
+}

@@ -1,0 +1,78 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.admin.QueueDescription
+@import io.taffrail.client.admin.QueueSettings
+@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.pages.Paged
+@import io.taffrail.console.web.Parameters
+@param Frame frame
+@param Parameters query
+@param QueueDescription queue
+@param Paged<QueueDescription.Partition> partitions
+!{String id = queue.queue(); QueueSettings settings = queue.settings();}
+@template.part.layout(frame = frame, title = id, content = @`
+  <div class="title">
+    <h1><a class="up" href="./queues">Queues</a>${id}</h1>
+    <div class="actions">@if(!frame.readOnly())<button class="primary" data-open="redrive">Redrive</button><button data-open="delete">Delete</button>@endif</div>
+  </div>
+  <div id="figures" hx-swap-oob="true">
+    @if(!queue.problem().isEmpty())<p class="note warn">${name(sentence(queue.problem()))}</p>@endif
+    @if(queue.expiredTotal() > 0)<p class="note warn">${count(queue.expiredTotal(), "record")} expired: deleted from the topic before a worker had finished.</p>@endif
+    <dl class="stats">
+      @template.part.stat(label = "Workers", value = count(queue.workers()))
+      @template.part.stat(label = "Unread", value = count(queue.unread()))
+      @template.part.stat(label = "Waiting", value = count(queue.waiting()))
+      @template.part.stat(label = "Delayed", value = count(queue.delayed()))
+      @template.part.stat(label = "Held", value = count(queue.held()))
+      @template.part.stat(label = "Dead letters", value = count(queue.deadLetters()))
+      @template.part.stat(label = "Oldest", value = queue.oldestAge().map(known -> duration(known)).orElse(UNKNOWN))
+    </dl>
+  </div>
+  <section class="card">
+    <h2>Newest dead letters</h2>
+    <div id="dead-letters" hx-get="${link("/queue/dead", "queue", id)}" hx-trigger="load, every 5s" hx-select=".content" hx-swap="innerHTML"><p class="muted">Reading…</p></div>
+  </section>
+  <section class="card">
+    <h2>Settings</h2>
+    <div class="scroll"><table id="settings" hx-swap-oob="true">
+      <thead><tr><th>Order</th><th class="num">Attempts</th><th class="num">Back-off</th><th class="num">Timeout</th><th class="num">Delay</th><th class="num">Open tasks of a partition</th></tr></thead>
+      <tbody><tr>
+        <td>${settings.ordered() ? "by key" : "none"}</td>
+        <td class="num">${settings.maxAttempts() == QueueSettings.UNLIMITED ? "unlimited" : count(settings.maxAttempts())}</td>
+        <td class="num">${duration(settings.backoff())} to ${duration(settings.maxBackoff())}</td>
+        <td class="num">${settings.timeout().isNegative() ? "unlimited" : duration(settings.timeout())}</td>
+        <td class="num">${settings.delay().isZero() ? "none" : duration(settings.delay())}</td>
+        <td class="num">${count(settings.maxOpen())}</td>
+      </tr></tbody>
+    </table></div>
+  </section>
+  <section class="card">
+    <h2>Partitions</h2>
+    <div class="scroll"><table id="partitions" hx-swap-oob="true">
+      <thead><tr><th>Topic</th><th class="num">Partition</th><th class="num">Finished below</th><th class="num">Next offset</th><th class="num">End</th><th class="num">Open tasks</th></tr></thead>
+      <tbody>
+        @for(QueueDescription.Partition each : partitions.items())
+          !{String topic = each.partition().topic();}
+          <tr>
+            <th scope="row"><a href="${link("/topic", "topic", topic)}">${topic}</a></th>
+            <td class="num">${each.partition().partition()}</td>
+            <td class="num"><a href="${link("/records", "topic", topic, "partition", each.partition().partition(), "from", "offset", "offset", each.unfinishedOffset())}">${count(each.unfinishedOffset())}</a></td>
+            <td class="num">${count(each.nextOffset())}</td><td class="num">${count(each.endOffset())}</td><td class="num">${count(each.open())}</td>
+          </tr>
+        @else
+          <tr><td class="empty" colspan="6">The queue's topics do not exist.</td></tr>
+        @endfor
+      </tbody>
+    </table></div>
+    @template.part.pager(frame = frame, query = query, paged = partitions)
+  </section>
+  @if(!frame.readOnly())
+    @template.part.dialog(frame = frame, id = "redrive", title = "Redrive the dead letters", action = link("/queue/redrive", "queue", id), submit = "Redrive all", content = @`
+      <p class="muted">All present dead letters become tasks again, with new attempts. They lose their place in the order of their keys.</p>
+    `)
+    @template.part.dialog(frame = frame, id = "delete", title = "Delete the queue", action = link("/queue/delete", "queue", id), submit = "Delete queue", danger = true, content = @`
+      <p class="muted">Its unfinished tasks are forgotten for good. Its two topics stay. Stop its workers first.</p>
+      @template.part.confirm(text = id)
+    `)
+  @endif
+`)

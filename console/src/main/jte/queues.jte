@@ -1,0 +1,34 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.admin.QueueDescription
+@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.pages.Paged
+@import io.taffrail.console.web.Parameters
+@param Frame frame
+@param Parameters query
+@param Paged<QueueDescription> queues
+@template.part.layout(frame = frame, title = "Queues", content = @`
+  <div class="title"><h1>Queues</h1><div class="actions">@template.part.search(query = query, label = "Search queues")</div></div>
+  <section class="card">
+    <div class="scroll"><table id="queues" hx-swap-oob="true">
+      <thead><tr>
+        <th>Queue</th><th>Topic</th><th class="num">Workers</th><th class="num">Unread</th><th class="num">Waiting</th><th class="num">Delayed</th>
+        <th class="num">Held</th><th class="num">Dead letters</th><th class="num">Expired</th><th class="num">Oldest</th>
+      </tr></thead>
+      <tbody>
+        @for(QueueDescription queue : queues.items())
+          <tr>
+            <th scope="row"><a href="${link("/queue", "queue", queue.queue())}">${queue.queue()}</a>@if(!queue.problem().isEmpty()) <span class="badge warn">held up</span>@endif</th>
+            <td><a href="${link("/topic", "topic", queue.settings().topic())}">${queue.settings().topic()}</a></td>
+            <td class="num">${count(queue.workers())}</td><td class="num">${count(queue.unread())}</td><td class="num">${count(queue.waiting())}</td>
+            <td class="num">${count(queue.delayed())}</td><td class="num">${count(queue.held())}</td><td class="num">${count(queue.deadLetters())}</td>
+            <td class="num">${count(queue.expiredTotal())}</td><td class="num">${queue.oldestAge().map(known -> duration(known)).orElse(UNKNOWN)}</td>
+          </tr>
+        @else
+          <tr><td class="empty" colspan="10">${query.has("q") ? "No queue has this text in its name." : "There are no queues yet, or none that you may see. Create one with 'taffrail queue create'."}</td></tr>
+        @endfor
+      </tbody>
+    </table></div>
+    @template.part.pager(frame = frame, query = query, paged = queues)
+  </section>
+`)
