@@ -27,6 +27,10 @@
     </dependency>
     <dependency>
       <groupId>io.taffrail</groupId>
+      <artifactId>tier-store</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.taffrail</groupId>
       <artifactId>client</artifactId>
     </dependency>
     <dependency>

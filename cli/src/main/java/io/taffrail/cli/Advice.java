@@ -58,7 +58,9 @@ final class Advice {
             case ACCESS_DENIED ->
                     Optional.of("An administrator can allow it with 'taffrail acl add'");
             case DISK_FULL -> Optional.of("Free some space on the broker's disk, then try again");
-            case READ_FAILED -> Optional.of("Check that broker's disk and its log");
+            case READ_FAILED ->
+                    Optional.of(
+                            "Check that broker's disk and its log, and for a tiered topic 'taffrail cluster health'");
             default -> Optional.empty();
         };
     }

@@ -15,10 +15,12 @@ import io.taffrail.cli.node.DevClusterCommand;
 import io.taffrail.cli.node.KubernetesLabelCommand;
 import io.taffrail.cli.node.ServerCommand;
 import io.taffrail.cli.node.TestNodeCommand;
+import io.taffrail.cli.queue.QueueCommand;
 import io.taffrail.cli.quickstart.QuickstartCommand;
 import io.taffrail.cli.records.ConsumeCommand;
 import io.taffrail.cli.records.ProduceCommand;
 import io.taffrail.cli.recovery.RecoveryCommand;
+import io.taffrail.cli.tier.TierCommand;
 import io.taffrail.cli.top.TopCommand;
 import io.taffrail.cli.topic.TopicCommand;
 import io.taffrail.cli.transaction.TransactionCommand;
@@ -111,6 +113,7 @@ public final class Main {
         commands.put("produce", () -> new ProduceCommand(streams, connection));
         commands.put("consume", () -> new ConsumeCommand(streams, connection));
         commands.put("group", () -> GroupCommand.commandLine(streams, connection));
+        commands.put("queue", () -> QueueCommand.commandLine(streams, connection));
         commands.put("transaction", () -> TransactionCommand.commandLine(streams, connection));
         commands.put("cluster", () -> ClusterCommand.commandLine(streams, connection));
         commands.put("broker", () -> BrokerCommand.commandLine(streams, connection));
@@ -122,6 +125,7 @@ public final class Main {
         commands.put("kafka-gateway", () -> new KafkaGatewayCommand(streams, connection));
         commands.put("bench", () -> BenchCommand.commandLine(streams, connection));
         commands.put("log", () -> LogCommand.commandLine(streams));
+        commands.put("tier", () -> TierCommand.commandLine(streams));
         commands.put("recovery", () -> RecoveryCommand.commandLine(streams));
         commands.put("kubernetes-label", () -> new KubernetesLabelCommand(streams, environment));
         commands.put(COMPLETION, () -> new CompletionCommand(streams));

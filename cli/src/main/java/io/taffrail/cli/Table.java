@@ -9,6 +9,7 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -23,12 +24,18 @@ public final class Table {
     private final List<List<String>> rows = new ArrayList<>();
     private final boolean[] textual;
     private final boolean[] numeric;
+    private Set<String> optional = Set.of();
 
     /** Creates a table without rows. */
     public Table(String... headings) {
         rows.add(List.of(headings));
         textual = new boolean[headings.length];
         numeric = new boolean[headings.length];
+    }
+
+    /** Leaves out each of these columns if no row has a value in it. Not for the first column. */
+    public void omitIfEmpty(String... headings) {
+        optional = Set.of(headings);
     }
 
     /** Adds a row with one cell per column. */
@@ -77,12 +84,19 @@ public final class Table {
     private String line(List<String> row, int[] widths) {
         StringBuilder line = new StringBuilder();
         for (int column = 0; column < widths.length; column++) {
+            if (isOmitted(column)) {
+                continue;
+            }
             String cell = row.get(column);
             String padding = " ".repeat(widths[column] - cell.length());
             line.append(column == 0 ? "" : GAP)
                     .append(isOfNumbers(column) ? padding + cell : cell + padding);
         }
         return line.toString().stripTrailing();
+    }
+
+    private boolean isOmitted(int column) {
+        return !numeric[column] && !textual[column] && optional.contains(rows.get(0).get(column));
     }
 
     private boolean isOfNumbers(int column) {

@@ -13,6 +13,7 @@ import io.taffrail.cli.access.LiteralNames;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.console.records.Forecast;
@@ -31,6 +32,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -41,8 +44,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "apply",
         description = {
-            "Create and change topics, rules and quotas as a YAML file names them.",
-            "It prints each change, can be repeated, and deletes no topic. It says how many records a shorter retention deletes. It checks all changes"
+            "Create and change topics, queues, rules and quotas as a YAML file names them.",
+            "It prints each change, can be repeated, and deletes no topic or queue. It says how many records a shorter retention deletes. It checks all changes"
                     + " before it makes the first. The exit code is 2 for a mistake in the file."
                     + " docs/commands.md describes the file."
         })
@@ -112,27 +115,50 @@ public final class ApplyCommand implements Callable<Integer> {
 
     private List<Change> difference(Wanted wanted, Admin admin)
             throws Mistake, CommandFailedException {
-        Map<String, TopicDescription> topics = new HashMap<>();
-        for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
-            try {
-                topics.put(
-                        topic.value().name(),
-                        TaffrailClient.await(admin.describeTopic(topic.value().name())));
-            } catch (TaffrailException e) {
-                if (e.reason().isEmpty()) {
-                    throw e; // the line is not the cause
-                } else if (!e.is(LogError.UNKNOWN_TOPIC)) {
-                    throw refused(topic.line(), e, "Nothing was changed");
-                }
-            }
-        }
+        Map<String, TopicDescription> topics =
+                present(
+                        wanted.topics(),
+                        Wanted.Topic::name,
+                        admin::describeTopic,
+                        LogError.UNKNOWN_TOPIC);
+        Map<String, QueueSettings> queues =
+                present(
+                        wanted.queues(),
+                        Wanted.Queue::name,
+                        name -> admin.describeQueue(name).thenApply(queue -> queue.settings()),
+                        LogError.UNKNOWN_GROUP);
         boolean namesAccess = !wanted.rules().isEmpty() || !wanted.quotas().isEmpty();
         return Difference.between(
                 wanted,
                 topics,
+                queues,
                 namesAccess
                         ? TaffrailClient.await(admin.describeAccess())
                         : AccessPolicy.EMPTY); // it needs a permission
+    }
+
+    /** Returns the descriptions of the wanted things that exist, by name. */
+    private <W, D> Map<String, D> present(
+            List<Wanted.At<W>> wanted,
+            Function<W, String> name,
+            Function<String, CompletableFuture<D>> describe,
+            LogError unknown)
+            throws CommandFailedException {
+        Map<String, D> found = new HashMap<>();
+        for (Wanted.At<W> each : wanted) {
+            try {
+                found.put(
+                        name.apply(each.value()),
+                        TaffrailClient.await(describe.apply(name.apply(each.value()))));
+            } catch (TaffrailException e) {
+                if (e.reason().isEmpty()) {
+                    throw e; // the line is not the cause
+                } else if (!e.is(unknown)) {
+                    throw refused(each.line(), e, "Nothing was changed");
+                }
+            }
+        }
+        return found;
     }
 
     private void apply(List<Change> changes, TaffrailClient client) throws IOException {

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.apply;
 
+import io.taffrail.cli.queue.QueueSetting;
+import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.Quota;
@@ -12,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Step that brings a cluster closer to the file. */
 sealed interface Change {
@@ -29,7 +33,7 @@ sealed interface Change {
      * Change as the command prints it.
      *
      * @param action "create" or "change"
-     * @param kind "topic", "rule" or "quota"
+     * @param kind "topic", "queue", "rule" or "quota"
      * @param detail text for people; may be empty
      */
     record Description(String action, String kind, String name, String detail) {
@@ -113,6 +117,60 @@ sealed interface Change {
                                                             shown.apply(key, to.get(key))))
                             .collect(Collectors.joining(", "));
             return new Description("change", "topic", topic, detail);
+        }
+    }
+
+    /**
+     * Creation of a queue.
+     *
+     * @param awaitsTopic whether an earlier change creates or configures its topic
+     */
+    record CreateQueue(
+            int line, String queue, QueueSettings settings, StartFrom start, boolean awaitsTopic)
+            implements Change {
+        @Override
+        public Description describe() {
+            String named =
+                    Stream.of(QueueSetting.values())
+                            .filter(
+                                    each ->
+                                            !each.text(settings)
+                                                    .equals(each.text(QueueSettings.of(""))))
+                            .map(each -> ", " + each.key() + " " + each.text(settings))
+                            .collect(Collectors.joining());
+            return new Description(
+                    "create",
+                    "queue",
+                    queue,
+                    "topic "
+                            + settings.topic()
+                            + (settings.deadTopic().isEmpty()
+                                    ? ""
+                                    : ", deadTopic " + settings.deadTopic())
+                            + (settings.ordered() ? ", ordered" : "")
+                            + named);
+        }
+    }
+
+    record AlterQueue(
+            int line, String queue, QueueSettings from, QueueSettings to, boolean awaitsTopic)
+            implements Change {
+        @Override
+        public Description describe() {
+            return new Description(
+                    "change",
+                    "queue",
+                    queue,
+                    Stream.of(QueueSetting.values())
+                            .filter(each -> !each.text(from).equals(each.text(to)))
+                            .map(
+                                    each ->
+                                            "%s %s -> %s"
+                                                    .formatted(
+                                                            each.key(),
+                                                            each.text(from),
+                                                            each.text(to)))
+                            .collect(Collectors.joining(", ")));
         }
     }
 

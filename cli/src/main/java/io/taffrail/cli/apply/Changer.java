@@ -3,12 +3,15 @@ package io.taffrail.cli.apply;
 
 import static io.taffrail.client.TaffrailClient.await;
 
+import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.PartitionReassignment;
 import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.model.LogError;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 
 /** Sender of changes to a cluster. Its methods throw the cluster's refusal. */
 final class Changer {
@@ -28,8 +31,29 @@ final class Changer {
             await(admin.topics().validateTopicConfig(configure.topic(), configure.checkable()));
         } else if (change instanceof Change.AddPartitions add) {
             await(admin.topics().validatePartitions(add.topic(), add.to()));
+        } else if (change instanceof Change.CreateQueue create) {
+            validate(
+                    admin.queues().create(create.queue(), create.settings(), create.start(), true),
+                    create.awaitsTopic());
+        } else if (change instanceof Change.AlterQueue alter) {
+            validate(admin.queues().alter(alter.queue(), alter.to(), true), alter.awaitsTopic());
         } else {
             await(admin.access().validate(((Change.OfAccess) change).access()));
+        }
+    }
+
+    /**
+     * Awaits the check of a queue. Accepts a topic that is still to be created or configured, which
+     * {@link Difference} has checked. The cluster checks permissions and the queue's settings
+     * first.
+     */
+    private void validate(CompletableFuture<?> check, boolean awaitsTopic) {
+        try {
+            await(check);
+        } catch (TaffrailException e) {
+            if (!awaitsTopic || !(e.is(LogError.UNKNOWN_TOPIC) || e.is(LogError.INVALID_CONFIG))) {
+                throw e;
+            }
         }
     }
 
@@ -42,6 +66,10 @@ final class Changer {
             await(admin.alterTopicConfig(configure.topic(), configure.to(), Set.of()));
         } else if (change instanceof Change.AddPartitions add) {
             await(admin.createPartitions(add.topic(), add.to()));
+        } else if (change instanceof Change.CreateQueue create) {
+            await(admin.createQueue(create.queue(), create.settings(), create.start()));
+        } else if (change instanceof Change.AlterQueue alter) {
+            await(admin.alterQueue(alter.queue(), alter.to()));
         } else {
             await(admin.alterAccess(((Change.OfAccess) change).access()));
         }

@@ -4,6 +4,7 @@ package io.taffrail.cli.apply;
 import io.taffrail.cli.apply.Wanted.At;
 import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
@@ -29,15 +30,29 @@ final class Difference {
      * Returns the changes in the order in which they can be made.
      *
      * @param topics those of the wanted topics that exist, by name
+     * @param queues the same for queues
      */
     static List<Change> between(
-            Wanted wanted, Map<String, TopicDescription> topics, AccessPolicy policy)
+            Wanted wanted,
+            Map<String, TopicDescription> topics,
+            Map<String, QueueSettings> queues,
+            AccessPolicy policy)
             throws Mistake {
         List<Change> changes = new ArrayList<>();
         for (At<Wanted.Topic> topic : wanted.topics()) {
             TopicDescription present = topics.get(topic.value().name());
             changes.addAll(
                     present == null ? List.of(creation(topic)) : growth(topic.value(), present));
+        }
+        for (At<Wanted.Queue> queue : wanted.queues()) {
+            String topic = queue.value().topic();
+            Optional<QueueSettings> present = Optional.ofNullable(queues.get(queue.value().name()));
+            checkTopic(
+                    queue,
+                    queue.value().over(present.orElse(QueueSettings.of(topic))),
+                    settingsAfter(topic, wanted, topics));
+            boolean awaitsTopic = changes.stream().anyMatch(change -> setsUp(change, topic));
+            queue(queue, present, awaitsTopic).ifPresent(changes::add);
         }
         Set<AccessRule> rules = new HashSet<>(policy.rules());
         for (At<AccessRule> rule : wanted.rules()) {
@@ -56,6 +71,76 @@ final class Difference {
             }
         }
         return changes;
+    }
+
+    private static boolean setsUp(Change change, String topic) {
+        return (change instanceof Change.CreateTopic create && create.topic().topic().equals(topic))
+                || (change instanceof Change.Configure configure
+                        && configure.topic().equals(topic));
+    }
+
+    /** Returns those settings that a topic is known to have after all changes. */
+    private static Map<String, String> settingsAfter(
+            String topic, Wanted wanted, Map<String, TopicDescription> topics) {
+        Map<String, String> settings = new HashMap<>();
+        if (topics.containsKey(topic)) {
+            topics.get(topic).configs().forEach(entry -> settings.put(entry.name(), entry.value()));
+        }
+        for (At<Wanted.Topic> each : wanted.topics()) {
+            if (each.value().name().equals(topic)) {
+                each.value().config().forEach((key, value) -> settings.put(key, value.value()));
+            }
+        }
+        return settings;
+    }
+
+    /** Checks what the cluster can check only when the topic has these settings. */
+    private static void checkTopic(
+            At<Wanted.Queue> at, QueueSettings queue, Map<String, String> topic) throws Mistake {
+        String name = at.value().name();
+        if (topic.getOrDefault(TopicSetting.CLEANUP_POLICY.key(), "").contains("compact")) {
+            throw new Mistake(
+                    at.line(), "the topic of queue '%s' must not be compacted".formatted(name));
+        }
+        String retentionMs = topic.getOrDefault(TopicSetting.RETENTION_MS.key(), "").strip();
+        if (retentionMs.matches("[0-9]{1,18}")
+                && !queue.delay().isZero()
+                && queue.delay().toMillis() >= Long.parseLong(retentionMs)) {
+            throw new Mistake(
+                    at.line(),
+                    "the delay of queue '%s' must be shorter than retention.ms of its topic"
+                            .formatted(name));
+        }
+    }
+
+    private static Optional<Change> queue(
+            At<Wanted.Queue> at, Optional<QueueSettings> present, boolean awaitsTopic)
+            throws Mistake {
+        Wanted.Queue wanted = at.value();
+        if (present.isEmpty()) {
+            return Optional.of(
+                    new Change.CreateQueue(
+                            at.line(),
+                            wanted.name(),
+                            wanted.over(QueueSettings.of(wanted.topic())),
+                            wanted.start(),
+                            awaitsTopic));
+        }
+        QueueSettings from = present.get();
+        QueueSettings to = wanted.over(from);
+        if (!wanted.topic().equals(from.topic())
+                || !to.deadTopic().equals(from.deadTopic())
+                || to.ordered() != from.ordered()) {
+            throw new Mistake(
+                    at.line(),
+                    "queue '%s' has topic %s, deadTopic %s and ordered %s, which cannot change"
+                            .formatted(
+                                    wanted.name(), from.topic(), from.deadTopic(), from.ordered()));
+        }
+        return to.equals(from)
+                ? Optional.empty()
+                : Optional.of(
+                        new Change.AlterQueue(at.line(), wanted.name(), from, to, awaitsTopic));
     }
 
     private static Change creation(At<Wanted.Topic> at) {

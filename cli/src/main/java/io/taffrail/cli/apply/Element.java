@@ -39,7 +39,7 @@ record Element(String path, int line, Node node) {
         try {
             Node root = new Yaml(options).compose(new UnicodeReader(in));
             if (root == null) {
-                throw new Mistake(1, "the file is empty; expected topics, rules or quotas");
+                throw new Mistake(1, "the file is empty; expected topics, queues, rules or quotas");
             }
             return new Element("", lineOf(root), root);
         } catch (MarkedYAMLException e) { // its message quotes the file, which may be a secret

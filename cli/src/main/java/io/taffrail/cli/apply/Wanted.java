@@ -1,14 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.apply;
 
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.Quota;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
-/** Topics, rules and quotas that a file names, in its order. */
-record Wanted(List<At<Topic>> topics, List<At<AccessRule>> rules, List<At<Quota>> quotas) {
+/** Topics, queues, rules and quotas that a file names, in its order. */
+record Wanted(
+        List<At<Topic>> topics,
+        List<At<Queue>> queues,
+        List<At<AccessRule>> rules,
+        List<At<Quota>> quotas) {
+    /**
+     * Queue, of which only the named parts count.
+     *
+     * @param start position of a queue that is created
+     * @param changes changes for the other named settings
+     */
+    record Queue(
+            String name,
+            String topic,
+            Optional<String> deadTopic,
+            Optional<Boolean> ordered,
+            StartFrom start,
+            List<UnaryOperator<QueueSettings>> changes) {
+        /** Returns settings with the named parts. The topic is not among them. */
+        QueueSettings over(QueueSettings base) {
+            QueueSettings settings =
+                    base.withDeadTopic(deadTopic.orElse(base.deadTopic()))
+                            .withOrdered(ordered.orElse(base.ordered()));
+            for (UnaryOperator<QueueSettings> change : changes) {
+                settings = change.apply(settings);
+            }
+            return settings;
+        }
+    }
+
     /** Value with its line in the file, from 1. */
     record At<T>(int line, T value) {}
 

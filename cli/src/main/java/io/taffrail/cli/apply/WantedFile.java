@@ -3,7 +3,11 @@ package io.taffrail.cli.apply;
 
 import io.taffrail.cli.apply.Element.Fields;
 import io.taffrail.cli.apply.Wanted.At;
+import io.taffrail.cli.queue.QueueSetting;
+import io.taffrail.cli.queue.QueueStart;
+import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.NamePattern;
@@ -20,18 +24,25 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import picocli.CommandLine.TypeConversionException;
 
 /** Reader of the file that docs/commands.md describes. It makes all checks that need no cluster. */
 final class WantedFile {
     private WantedFile() {}
 
     static Wanted read(InputStream in) throws IOException, Mistake {
-        Fields file = Element.read(in).fields("topics", "rules", "quotas");
+        Fields file = Element.read(in).fields("topics", "queues", "rules", "quotas");
         List<At<Wanted.Topic>> topics = new ArrayList<>();
         for (var each : file.entries("topics").entrySet()) {
             topics.add(new At<>(each.getValue().line(), topic(each.getKey(), each.getValue())));
+        }
+        List<At<Wanted.Queue>> queues = new ArrayList<>();
+        for (var each : file.entries("queues").entrySet()) {
+            queues.add(new At<>(each.getValue().line(), queue(each.getKey(), each.getValue())));
         }
         List<At<AccessRule>> rules = new ArrayList<>();
         for (Element each : file.items("rules")) {
@@ -41,7 +52,7 @@ final class WantedFile {
         for (var each : file.entries("quotas").entrySet()) {
             quotas.add(new At<>(each.getValue().line(), quota(each.getKey(), each.getValue())));
         }
-        return new Wanted(topics, rules, quotas);
+        return new Wanted(topics, queues, rules, quotas);
     }
 
     private static Wanted.Topic topic(String name, Element topic) throws Mistake {
@@ -59,6 +70,48 @@ final class WantedFile {
                 count(fields.optional("partitions")),
                 count(fields.optional("replicationFactor")),
                 config);
+    }
+
+    private static Wanted.Queue queue(String name, Element queue) throws Mistake {
+        queue.check(() -> NewTopic.named(name));
+        Fields fields =
+                queue.fields(
+                        Stream.concat(
+                                        Stream.of("topic", "deadTopic", "ordered", "from"),
+                                        Stream.of(QueueSetting.values()).map(QueueSetting::key))
+                                .toArray(String[]::new));
+        List<UnaryOperator<QueueSettings>> changes = new ArrayList<>();
+        for (QueueSetting setting : QueueSetting.values()) {
+            optional(fields, setting.key(), setting::parse).ifPresent(changes::add);
+        }
+        return new Wanted.Queue(
+                name,
+                fields.required("topic").text(),
+                optional(fields, "deadTopic", text -> text),
+                optional(fields, "ordered", WantedFile::flag),
+                optional(fields, "from", WantedFile::start).orElse(StartFrom.earliest()),
+                changes);
+    }
+
+    private static <T> Optional<T> optional(
+            Fields fields, String key, Function<String, T> converter) throws Mistake {
+        Optional<Element> given = fields.optional(key);
+        return given.isEmpty() ? Optional.empty() : Optional.of(given.get().as(converter));
+    }
+
+    private static boolean flag(String text) {
+        if (!text.matches("true|false")) {
+            throw new IllegalArgumentException("true or false");
+        }
+        return Boolean.parseBoolean(text);
+    }
+
+    private static StartFrom start(String text) {
+        try {
+            return new QueueStart().convert(text);
+        } catch (TypeConversionException e) {
+            throw new IllegalArgumentException("earliest, latest, or @ followed by a time", e);
+        }
     }
 
     private static Optional<At<Integer>> count(Optional<Element> given) throws Mistake {

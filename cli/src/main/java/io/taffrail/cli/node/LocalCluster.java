@@ -7,6 +7,7 @@ import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.BrokerSummary.State;
 import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.tier.store.StoreSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ public final class LocalCluster {
     private static final Duration LOOK_EVERY = Duration.ofMillis(100);
     private static final int SHOWN_LINES = 15;
     private static final int SEARCHED_LINES = 100;
+    private static final String STORE = "tier.store=";
 
     private final String mainClass;
     private final Path directory;
@@ -52,8 +54,31 @@ public final class LocalCluster {
         this.mainClass = mainClass;
         this.directory = directory.toAbsolutePath();
         this.layout = layout;
-        this.furtherSettings = furtherSettings;
+        this.furtherSettings = withSharedStore(furtherSettings, this.directory.resolve("tier"));
         layout.nodes().forEach(node -> processes.add(null));
+    }
+
+    /**
+     * Returns settings that name one store for all nodes (S13). A relative path becomes absolute,
+     * because each node has its own working directory.
+     */
+    static List<String> withSharedStore(List<String> settings, Path defaultStore) {
+        List<String> shared = new ArrayList<>();
+        for (String setting : settings) {
+            String[] parts = setting.split("=", 2);
+            String value = parts[parts.length - 1].strip();
+            if (!parts[0].strip().equals("tier.store")) {
+                shared.add(setting);
+            } else if (StoreSettings.isUrl(value) || value.startsWith("~")) {
+                shared.add(STORE + value);
+            } else if (!value.isEmpty()) {
+                shared.add(STORE + Path.of(value).toAbsolutePath());
+            }
+        }
+        if (shared.stream().noneMatch(setting -> setting.startsWith(STORE))) {
+            shared.add(STORE + defaultStore);
+        }
+        return shared;
     }
 
     /** Creates a cluster of {@code nodes} nodes on free ports, without starting it. */

@@ -13,6 +13,7 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.tier.TierMark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -59,6 +60,9 @@ final class ReportFile {
             json.writeNumberField("lastEpoch", log.lastEpoch());
             if (log.damaged()) {
                 json.writeBooleanField("damaged", true);
+            }
+            if (log.tier().isPresent()) {
+                json.writeStringField("tier", log.tier().get().toString());
             }
             json.writeEndObject();
         }
@@ -123,7 +127,16 @@ final class ReportFile {
                 log.int64("startOffset"),
                 log.int64("endOffset"),
                 log.int32("lastEpoch"),
-                log.has("damaged") && Boolean.parseBoolean(log.text("damaged")));
+                log.has("damaged") && Boolean.parseBoolean(log.text("damaged")),
+                log.has("tier") ? Optional.of(tier(log.text("tier"))) : Optional.empty());
+    }
+
+    private static TierMark tier(String text) {
+        return TierMark.parse(text)
+                .orElseThrow(
+                        () ->
+                                new IllegalArgumentException(
+                                        "the field 'tier' of a log was changed"));
     }
 
     /** Fields of an object: plain values, and lists of objects. */

@@ -3,10 +3,13 @@ package io.taffrail.cli.top;
 
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.PartitionDescription;
+import io.taffrail.client.admin.PartitionTier;
 import io.taffrail.client.admin.ReplicaDescription;
 import io.taffrail.client.admin.ReplicaProgress;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -40,6 +43,19 @@ sealed interface Row {
 
     /** Returns the size of the leaders' logs. */
     OptionalLong logBytes();
+
+    /** Returns what the leaders report of their uploads. Empty unless the topic is tiered. */
+    Stream<PartitionTier> tiers();
+
+    /** Returns the size of the records in the object store. */
+    default OptionalLong remoteBytes() {
+        return tiers().mapToLong(PartitionTier::remoteBytes).reduce(Long::sum);
+    }
+
+    /** Returns the longest time for which a closed segment has waited for its upload. */
+    default Optional<Duration> uploadLag() {
+        return tiers().map(PartitionTier::uploadLag).max(Comparator.naturalOrder());
+    }
 
     /** Row of a partition. */
     record Partition(String topic, PartitionDescription state, OptionalDouble recordsPerSecond)
@@ -83,6 +99,11 @@ sealed interface Row {
         }
 
         @Override
+        public Stream<PartitionTier> tiers() {
+            return state.tier().stream();
+        }
+
+        @Override
         public String toString() {
             return PartitionRef.of(topic, state.partition()).toString();
         }
@@ -118,6 +139,11 @@ sealed interface Row {
             return partitions.stream()
                     .flatMapToLong(row -> row.logBytes().stream())
                     .reduce(Long::sum);
+        }
+
+        @Override
+        public Stream<PartitionTier> tiers() {
+            return partitions.stream().flatMap(Partition::tiers);
         }
     }
 

@@ -165,7 +165,10 @@ final class Screen {
                         "RECORDS/S",
                         "REPLICA LAG",
                         "LOG MB",
+                        "REMOTE MB",
+                        "UPLOAD LAG",
                         "NOTES");
+        table.omitIfEmpty("REMOTE MB", "UPLOAD LAG");
         for (Row row : rows) {
             Row.Partition partition = (Row.Partition) row;
             table.row(
@@ -181,6 +184,8 @@ final class Screen {
                     cell(row.recordsPerSecond()),
                     cell(row.lagRecords()),
                     megabytes(row.logBytes()),
+                    megabytes(row.remoteBytes()),
+                    row.uploadLag().map(Table::time).orElse(""),
                     String.join("; ", TopicTables.notes(partition.state())));
         }
         return styled(table, rows.stream().map(Screen::style).toList());
@@ -195,7 +200,10 @@ final class Screen {
                         "REPLICAS NOT IN SYNC",
                         "RECORDS/S",
                         "REPLICA LAG",
-                        "LOG MB");
+                        "LOG MB",
+                        "REMOTE MB",
+                        "UPLOAD LAG");
+        table.omitIfEmpty("REMOTE MB", "UPLOAD LAG");
         for (Row row : rows) {
             List<Row.Partition> partitions = ((Row.Topic) row).partitions();
             table.row(
@@ -207,7 +215,9 @@ final class Screen {
                     row.outOfSync(),
                     cell(row.recordsPerSecond()),
                     cell(row.lagRecords()),
-                    megabytes(row.logBytes()));
+                    megabytes(row.logBytes()),
+                    megabytes(row.remoteBytes()),
+                    row.uploadLag().map(Table::time).orElse(""));
         }
         return styled(table, rows.stream().map(Screen::style).toList());
     }

@@ -22,7 +22,9 @@ import picocli.CommandLine.Parameters;
             "ISR lists the brokers whose replicas are in sync. ELR lists other brokers that are"
                     + " known to have every committed record. LAG is the number of records that"
                     + " each replica lacks, in the order of REPLICAS, or ? if the leader does not"
-                    + " report it."
+                    + " report it.",
+            "A tiered topic has a second table. Records below LOCAL START are read from the object store, and those"
+                    + " from UPLOADED END on are not there yet. UPLOAD LAG is the time for which the oldest closed segment has waited."
         })
 final class DescribeCommand implements Callable<Integer> {
     private final Streams streams;

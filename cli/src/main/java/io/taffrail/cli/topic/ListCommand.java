@@ -60,7 +60,17 @@ final class ListCommand implements Callable<Integer> {
             ProtoJson.print(streams.out(), topics);
             return;
         }
-        Table table = new Table("TOPIC", "PARTITIONS", "REPORTED", "REPLICAS", "OFFSETS", "BYTES");
+        Table table =
+                new Table(
+                        "TOPIC",
+                        "PARTITIONS",
+                        "REPORTED",
+                        "REPLICAS",
+                        "OFFSETS",
+                        "BYTES",
+                        "REMOTE BYTES",
+                        "UPLOAD LAG");
+        table.omitIfEmpty("REMOTE BYTES", "UPLOAD LAG");
         for (TopicStatistics each : Reply.values(topics)) {
             table.row(
                     each.topic().topic(),
@@ -68,7 +78,9 @@ final class ListCommand implements Callable<Integer> {
                     each.reportedPartitionCount(),
                     each.topic().replicationFactor(),
                     each.offsetCount(),
-                    each.sizeBytes());
+                    each.sizeBytes(),
+                    each.uploadLag().isPresent() ? each.remoteBytes() : "",
+                    each.uploadLag().map(Table::time).orElse(""));
         }
         table.writeTo(streams.out());
     }

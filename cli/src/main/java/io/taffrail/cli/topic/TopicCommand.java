@@ -7,7 +7,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail topic} and its subcommands. */
-@Command(name = "topic", description = "Create, show, change and delete topics.")
+@Command(name = "topic", description = "Create, show, change, restore and delete topics.")
 public final class TopicCommand {
     private TopicCommand() {}
 
@@ -19,6 +19,7 @@ public final class TopicCommand {
                 .addSubcommand(new AlterCommand(streams, connection))
                 .addSubcommand(new OffsetsCommand(streams, connection))
                 .addSubcommand(new TrimCommand(streams, connection))
+                .addSubcommand(new RestoreCommand(streams, connection))
                 .addSubcommand(new DeleteCommand(streams, connection));
     }
 }

@@ -7,6 +7,7 @@ import io.taffrail.cli.Table;
 import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
+import io.taffrail.client.admin.PartitionTier;
 import io.taffrail.client.admin.ReplicaDescription;
 import io.taffrail.client.admin.ReplicaDescription.State;
 import io.taffrail.client.admin.TopicDescription;
@@ -39,6 +40,13 @@ public final class TopicTables {
             out.write('\n');
         }
         writePartitions(topic, out);
+        if (topic.tierId().isPresent()) {
+            out.write(
+                    "%nin the object store, as tier %s:%n"
+                            .formatted(PlainText.line(topic.tierId().get()))
+                            .getBytes(UTF_8));
+            tiers(topic.partitions()).writeTo(out);
+        }
     }
 
     /** Writes only the topic's partitions. */
@@ -87,6 +95,42 @@ public final class TopicTables {
                     cell(offsets.flatMap(o -> o.highWatermark().stream().boxed().findFirst())),
                     lags(partition),
                     String.join("; ", notes(partition)));
+        }
+        return table;
+    }
+
+    private static Table tiers(List<PartitionDescription> partitions) {
+        Table table =
+                new Table(
+                        "PARTITION",
+                        "LOCAL START",
+                        "UPLOADED END",
+                        "REMOTE BYTES",
+                        "PENDING BYTES",
+                        "UPLOAD LAG");
+        for (PartitionDescription partition : partitions) {
+            Optional<PartitionTier> tier = partition.tier();
+            table.row(
+                    partition.partition(),
+                    cell(tier.map(PartitionTier::localStartOffset)),
+                    cell(tier.map(PartitionTier::uploadedEndOffset)),
+                    cell(tier.map(PartitionTier::remoteBytes)),
+                    cell(tier.map(PartitionTier::pendingBytes)),
+                    tier.map(PartitionTier::uploadLag).map(Table::time).orElse(""));
+        }
+        return table;
+    }
+
+    /** Returns the records that a restore gives to each partition. */
+    static Table restored(List<PartitionDescription> partitions) {
+        Table table = new Table("PARTITION", "REPLICAS", "LOG START", "LOG END", "REMOTE BYTES");
+        for (PartitionDescription partition : partitions) {
+            table.row(
+                    partition.partition(),
+                    list(partition.replicas().stream().map(ReplicaDescription::brokerId).toList()),
+                    cell(partition.offsets().map(PartitionOffsets::logStartOffset)),
+                    cell(partition.offsets().map(PartitionOffsets::logEndOffset)),
+                    cell(partition.tier().map(PartitionTier::remoteBytes)));
         }
         return table;
     }

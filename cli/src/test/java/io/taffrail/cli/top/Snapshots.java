@@ -8,6 +8,7 @@ import io.taffrail.client.admin.ClusterHealth;
 import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
+import io.taffrail.client.admin.PartitionTier;
 import io.taffrail.client.admin.ReplicaDescription;
 import io.taffrail.client.admin.ReplicaProgress;
 import io.taffrail.client.admin.TopicDescription;
@@ -117,5 +118,24 @@ final class Snapshots {
                 leader.isEmpty()
                         ? Optional.empty()
                         : Optional.of(new PartitionOffsets(0, OptionalLong.of(logEnd), logEnd)));
+    }
+
+    static PartitionDescription tiered(
+            PartitionDescription plain, long remoteBytes, Duration uploadLag) {
+        return new PartitionDescription(
+                plain.partition(),
+                plain.leaderId(),
+                plain.leaderEpoch(),
+                plain.partitionEpoch(),
+                plain.replicas(),
+                plain.isr(),
+                plain.elr(),
+                plain.lastKnownLeaderId(),
+                plain.effectiveMinIsr(),
+                plain.recovering(),
+                plain.addingBrokerIds(),
+                plain.removingBrokerIds(),
+                plain.offsets(),
+                Optional.of(new PartitionTier(0, 0, remoteBytes, 0, uploadLag)));
     }
 }

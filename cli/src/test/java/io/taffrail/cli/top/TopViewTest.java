@@ -140,6 +140,45 @@ class TopViewTest {
     }
 
     @Test
+    void showsTheSumOfRemoteBytesAndTheLongestUploadLag() {
+        TopView view =
+                TopView.of(
+                        Optional.empty(),
+                        Snapshots.of(
+                                topic(
+                                        ORDERS,
+                                        "orders",
+                                        1,
+                                        Snapshots.tiered(
+                                                partition(0, ZERO, ALL, 0, 0),
+                                                5_000_000,
+                                                Duration.ofSeconds(40)),
+                                        Snapshots.tiered(
+                                                partition(1, ONE, ALL, 0, 0),
+                                                2_000_000,
+                                                Duration.ofSeconds(3)))));
+
+        assertThat(
+                        String.join(
+                                "\n",
+                                texts(
+                                        Screen.lines(
+                                                view,
+                                                Choice.of(Sort.NAME, true, ""),
+                                                Size.UNLIMITED))))
+                .containsPattern("REMOTE MB +UPLOAD LAG\norders .* 7 +40.0s$");
+        assertThat(
+                        String.join(
+                                "\n",
+                                texts(
+                                        Screen.lines(
+                                                view,
+                                                Choice.of(Sort.NAME, false, ""),
+                                                Size.UNLIMITED))))
+                .containsPattern("orders-0 .* 5 +40.0s +-\norders-1 .* 2 +3.0s +-");
+    }
+
+    @Test
     void fitsAnyTerminal() {
         TopView view =
                 TopView.of(

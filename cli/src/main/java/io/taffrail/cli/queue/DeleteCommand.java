@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.group.GroupName;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code taffrail queue delete}. */
+@Command(
+        name = "delete",
+        description = {
+            "Delete a work queue with its unfinished tasks. It must have no workers. Its two topics stay."
+        })
+final class DeleteCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Mixin private OutputOption output;
+
+    @Parameters(paramLabel = "QUEUE", converter = GroupName.class, description = "The queue.")
+    private String queue;
+
+    DeleteCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        connection.ask(admin -> admin.deleteQueue(queue));
+        if (output.json()) {
+            JsonLines.print(streams.out(), json -> json.writeStringField("queue", queue));
+        }
+        streams.err().println("deleted the queue '" + queue + "'");
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.group.GroupName;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.control.Reply;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code taffrail queue describe}. */
+@Command(
+        name = "describe",
+        description = {
+            "Show the settings and figures of a work queue, and its progress in each partition.",
+            "UNREAD records have not become tasks yet. WAITING tasks wait for a worker or for their key, and DELAYED ones for their time. Workers have the HELD ones. DEAD letters wait for a redrive. EXPIRED records were deleted before they were finished. A figure is ? if a leader does not answer."
+        })
+final class DescribeCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Mixin private OutputOption output;
+
+    @Parameters(paramLabel = "QUEUE", converter = GroupName.class, description = "The queue.")
+    private String queue;
+
+    DescribeCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Reply<QueueDescription> described = connection.ask(admin -> admin.queues().describe(queue));
+        if (output.json()) {
+            ProtoJson.print(streams.out(), described);
+        } else {
+            QueueTables.write(described.value(), streams.out());
+        }
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import io.taffrail.cli.records.StartOption;
+import io.taffrail.client.StartFrom;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/**
+ * Converter for a position of a queue. It is no offset, because that would apply to every
+ * partition.
+ */
+public final class QueueStart implements ITypeConverter<StartFrom> {
+    @Override
+    public StartFrom convert(String text) {
+        if (!text.matches("earliest|latest|@.*")) {
+            throw new TypeConversionException(
+                    "'" + text + "' is not earliest, latest, or @ followed by a time");
+        }
+        return new StartOption().convert(text);
+    }
+}

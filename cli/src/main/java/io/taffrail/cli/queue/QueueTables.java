@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.control.QueueCalls;
+import io.taffrail.client.control.Reply;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/** Tables of queues, for people. */
+final class QueueTables {
+    private static final String UNKNOWN = "?";
+
+    private QueueTables() {}
+
+    static Table list(List<QueueDescription> queues) {
+        Table table =
+                new Table(
+                        "QUEUE", "TOPIC", "WORKERS", "UNREAD", "WAITING", "DELAYED", "HELD", "DEAD",
+                        "EXPIRED", "OLDEST", "PROBLEM");
+        table.omitIfEmpty("PROBLEM");
+        for (QueueDescription queue : queues) {
+            table.row(
+                    queue.queue(),
+                    queue.settings().topic(),
+                    queue.workers(),
+                    cell(queue.unread()),
+                    queue.waiting(),
+                    queue.delayed(),
+                    queue.held(),
+                    cell(queue.deadLetters()),
+                    queue.expiredTotal(),
+                    queue.oldestAge().map(Table::time).orElse(UNKNOWN),
+                    queue.dying() == 0 || queue.problem().isEmpty()
+                            ? queue.problem()
+                            : "%s (%d tasks wait for that)"
+                                    .formatted(queue.problem(), queue.dying()));
+        }
+        return table;
+    }
+
+    static void write(QueueDescription queue, OutputStream out) throws IOException {
+        list(List.of(queue)).writeTo(out);
+        out.write('\n');
+        settings(queue.settings()).writeTo(out);
+        out.write('\n');
+        Table partitions =
+                new Table(
+                        "TOPIC", "PARTITION", "FINISHED BELOW", "NEXT OFFSET", "END", "OPEN TASKS");
+        queue.partitions()
+                .forEach(
+                        each ->
+                                partitions.row(
+                                        each.partition().topic(),
+                                        each.partition().partition(),
+                                        each.unfinishedOffset(),
+                                        each.nextOffset(),
+                                        cell(each.endOffset()),
+                                        each.open()));
+        partitions.writeTo(out);
+    }
+
+    static void write(Reply<QueueCalls.Stored> stored, OutputOption output, Streams streams)
+            throws IOException {
+        if (output.json()) {
+            ProtoJson.print(streams.out(), stored);
+        } else {
+            settings(stored.value().settings()).writeTo(streams.out());
+        }
+    }
+
+    private static Table settings(QueueSettings settings) {
+        Table table = new Table("SETTING", "VALUE");
+        table.row("topic", settings.topic());
+        table.row("deadTopic", settings.deadTopic());
+        table.row("ordered", settings.ordered());
+        Stream.of(QueueSetting.values())
+                .forEach(setting -> table.row(setting.key(), setting.text(settings)));
+        return table;
+    }
+
+    private static Object cell(OptionalLong figure) {
+        return figure.isPresent() ? figure.getAsLong() : UNKNOWN;
+    }
+}

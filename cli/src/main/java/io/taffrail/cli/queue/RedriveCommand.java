@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.group.GroupName;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.control.Reply;
+import java.io.IOException;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code taffrail queue redrive}. */
+@Command(
+        name = "redrive",
+        description = {
+            "Let the dead letters of a work queue become tasks again, with new attempts.",
+            "It copies no record, so other readers of the topic get none twice."
+        })
+final class RedriveCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Mixin private OutputOption output;
+
+    @Parameters(paramLabel = "QUEUE", converter = GroupName.class, description = "The queue.")
+    private String queue;
+
+    @Option(names = "--dry-run", description = "Check and show the change, but do not make it.")
+    private boolean dryRun;
+
+    RedriveCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Reply<Long> count = connection.ask(admin -> admin.queues().redrive(queue, dryRun));
+        if (output.json()) {
+            ProtoJson.print(streams.out(), count);
+        }
+        streams.err()
+                .println(
+                        (dryRun
+                                        ? "dry run: dead letters that would run again: "
+                                        : "dead letters that run again: ")
+                                + count.value());
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
+import io.taffrail.cli.group.GroupName;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.admin.QueueReset;
+import io.taffrail.client.control.Reply;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code taffrail queue reset}. */
+@Command(
+        name = "reset",
+        description = {
+            "Forget the unfinished tasks of a work queue, and let it continue somewhere else.",
+            "--to latest drops all tasks. An earlier position repeats records, also those that are done. Dead letters stay, and a redrive ends."
+        })
+final class ResetCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Mixin private OutputOption output;
+
+    @Parameters(paramLabel = "QUEUE", converter = GroupName.class, description = "The queue.")
+    private String queue;
+
+    @Option(
+            names = "--to",
+            required = true,
+            paramLabel = "WHERE",
+            converter = QueueStart.class,
+            description = "Continue here: earliest, latest, or @ followed by a time.")
+    private StartFrom to;
+
+    @Option(names = "--dry-run", description = "Check and show the change, but do not make it.")
+    private boolean dryRun;
+
+    ResetCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        List<Reply<QueueReset>> results =
+                connection.ask(admin -> admin.queues().reset(queue, to, dryRun));
+        if (output.json()) {
+            ProtoJson.print(streams.out(), results);
+        } else {
+            Table table =
+                    new Table(
+                            "PARTITION",
+                            "OLD OFFSET",
+                            "NEW OFFSET",
+                            "SKIPPED",
+                            "DROPPED OPEN TASKS");
+            Reply.values(results)
+                    .forEach(
+                            each ->
+                                    table.row(
+                                            each.partition(),
+                                            each.previousOffset(),
+                                            each.offset(),
+                                            Math.max(0, each.offset() - each.previousOffset()),
+                                            each.dropped()));
+            table.writeTo(streams.out());
+        }
+        if (dryRun) {
+            streams.err().println("dry run: nothing was changed");
+        }
+        return ExitCode.OK;
+    }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.tier;
+
+import io.taffrail.tier.bucket.Bucket;
+import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.bucket.PartitionCheck;
+import io.taffrail.tier.bucket.StoredTopic;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/** Reader of the topics in a store. Its methods block. For one thread. */
+final class StoreReader implements AutoCloseable {
+    private static final int REQUESTS_AT_ONCE = 16;
+
+    private final ObjectStore store;
+    private final ExecutorService threads = Executors.newFixedThreadPool(REQUESTS_AT_ONCE);
+    private final Bucket bucket;
+
+    StoreReader(ObjectStore store) {
+        this.store = store;
+        this.bucket = new Bucket(store, threads);
+    }
+
+    String location() {
+        return store.location();
+    }
+
+    Bucket.Contents contents() throws StoreException {
+        return await(bucket.contents());
+    }
+
+    /**
+     * Reads the manifests of several topics at a time, and returns the topics in the same order.
+     */
+    List<StoredTopic> describe(List<Bucket.Folder> folders) throws StoreException {
+        List<CompletableFuture<StoredTopic>> topics =
+                folders.stream().map(bucket::describe).toList();
+        List<StoredTopic> described = new ArrayList<>();
+        for (CompletableFuture<StoredTopic> topic : topics) {
+            described.add(await(topic));
+        }
+        return described;
+    }
+
+    /** Downloads and checks all objects of a topic. */
+    List<PartitionCheck.Result> check(StoredTopic topic) throws StoreException {
+        return await(
+                Lanes.map(
+                        topic.partitions(),
+                        each -> PartitionCheck.run(store, topic.tier(), each.partition()),
+                        threads));
+    }
+
+    private static <T> T await(CompletableFuture<T> result) throws StoreException {
+        try {
+            return result.join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof StoreException failure) {
+                throw new StoreException(
+                        failure.kind(), withOptions(failure.getMessage()), failure);
+            }
+            throw e;
+        }
+    }
+
+    /** Returns advice with the options of these commands in the place of a broker's settings. */
+    private static String withOptions(String advice) {
+        return advice.replace("tier.s3.ca.file", "--ca-file")
+                .replace("tier.s3.endpoint", "--endpoint")
+                .replace("tier.s3.region", "--region")
+                .replace("tier.store", "the location");
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+        store.close();
+    }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.topic;
+
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.TierOption;
+import io.taffrail.cli.Units;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.RestoredTopic;
+import io.taffrail.client.admin.TopicRestore;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
+import io.taffrail.model.LogError;
+import io.taffrail.model.tier.TierId;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code taffrail topic restore}. */
+@Command(
+        name = "restore",
+        description = {
+            "Create a topic from what another cluster has uploaded to this cluster's object store.",
+            "It copies no records, and shows the offsets of each partition. Groups and permissions are not"
+                    + " restored. 'tier list' shows the topics in a store."
+        })
+final class RestoreCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Spec private CommandSpec spec;
+
+    @Mixin private OutputOption output;
+
+    @Parameters(paramLabel = "NAME", converter = TopicName.class, description = "The topic.")
+    private String name;
+
+    @Option(
+            names = "--tier",
+            paramLabel = "UUID",
+            converter = TierOption.class,
+            description = "Restore this tier, if the store has several topics with the name.")
+    private TierId tier;
+
+    @Option(
+            names = "--take-over",
+            description =
+                    "Delete the old objects when they expire, or with the topic. Give it only if the cluster that"
+                            + " wrote them is gone for good. It also works for a topic that is restored already.")
+    private boolean takeOver;
+
+    @Option(
+            names = "--accept-loss",
+            description =
+                    "Go on although objects are missing, or although taking over deletes records that were uploaded after an earlier restore.")
+    private boolean acceptLoss;
+
+    @Option(
+            names = "--replication-factor",
+            paramLabel = "R",
+            description =
+                    "Create R replicas of each partition. Default: as before, but no more than there are brokers.")
+    private Integer replicationFactor;
+
+    @Option(
+            names = "--config",
+            paramLabel = "KEY=VALUE",
+            description = "Replace a stored setting, such as retention.ms=-1. Can be repeated.")
+    private Map<String, String> configs = Map.of();
+
+    @Option(names = "--dry-run", description = "Check and show the restore, but change nothing.")
+    private boolean dryRun;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            converter = Units.Seconds.class,
+            defaultValue = "10m",
+            description = "Wait at most this long for the cluster. Default: ${DEFAULT-VALUE}.")
+    private int timeoutSeconds;
+
+    RestoreCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        Reply<RestoredTopic> reply = send(request());
+        RestoredTopic restored = reply.value();
+        if (output.json()) {
+            ProtoJson.print(streams.out(), reply);
+        } else if (!restored.existed()) {
+            TopicTables.restored(restored.topic().partitions()).writeTo(streams.out());
+        }
+        if (restored.existed()) {
+            streams.err()
+                    .println(
+                            "the topic '%s' exists already, and %s over the objects of tier %s"
+                                    .formatted(
+                                            name,
+                                            dryRun ? "would take" : "has taken",
+                                            restored.sourceTierId()));
+        } else {
+            explain(restored);
+        }
+        return ExitCode.OK;
+    }
+
+    private TopicRestore request() {
+        TopicRestore restore =
+                TopicRestore.named(name)
+                        .withTakeOver(takeOver)
+                        .withAcceptLoss(acceptLoss)
+                        .withValidateOnly(dryRun)
+                        .withConfigs(plainConfigs());
+        if (tier != null) {
+            restore = restore.withTierId(tier.toString());
+        }
+        return replicationFactor == null
+                ? restore
+                : restore.withReplicationFactor(
+                        atLeastOne("--replication-factor", replicationFactor));
+    }
+
+    private Reply<RestoredTopic> send(TopicRestore restore) throws CommandFailedException {
+        try (TaffrailClient client =
+                connection.open(Duration.ofSeconds(atLeastOne("--timeout", timeoutSeconds)))) {
+            return TaffrailClient.await(
+                    RemoteAdmin.of(client.admin()).topics().restoreTopic(restore));
+        } catch (TaffrailException e) {
+            if (e.is(LogError.UNKNOWN_TOPIC) || e.is(LogError.TOPIC_EXISTS)) {
+                // Without the cause, because the usual advice for it is about 'topic create'.
+                throw new CommandFailedException(e.getMessage());
+            }
+            if (!dryRun && e.code().equals("DEADLINE_EXCEEDED")) {
+                throw CommandFailedException.withNote(
+                        e,
+                        "The topic may be restored all the same. Check that with 'taffrail topic describe'");
+            }
+            throw e;
+        }
+    }
+
+    private void explain(RestoredTopic restored) {
+        long offsets =
+                restored.topic().partitions().stream()
+                        .flatMap(partition -> partition.offsets().stream())
+                        .mapToLong(each -> each.logEndOffset() - each.logStartOffset())
+                        .sum();
+        streams.err()
+                .println(
+                        "%s the topic '%s' from tier %s: partitions %d, replicas of each %d, offsets %d"
+                                .formatted(
+                                        dryRun ? "would restore" : "restored",
+                                        name,
+                                        restored.sourceTierId(),
+                                        restored.topic().partitionCount(),
+                                        restored.topic().replicationFactor(),
+                                        offsets));
+        if (!restored.missingPartitions().isEmpty()) {
+            streams.err()
+                    .println(
+                            "warning: these partitions begin empty, because the store has no manifest of them: "
+                                    + TopicTables.list(restored.missingPartitions()));
+        }
+        if (!takeOver) {
+            streams.err()
+                    .println(
+                            "This cluster only reads the old objects, and never deletes them. If the old cluster still runs,"
+                                    + " its retention may delete them. Once it is gone for good, run: taffrail topic restore "
+                                    + name
+                                    + " --take-over");
+        }
+        streams.err()
+                .println(
+                        "Groups and permissions are not restored, and the last transactions may be incomplete. 'taffrail tier verify' checks all objects.");
+    }
+
+    private Map<String, String> plainConfigs() {
+        try {
+            return Units.plain(configs);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), e.getMessage(), e);
+        }
+    }
+
+    private int atLeastOne(String option, int value) {
+        if (value < 1) {
+            throw new ParameterException(
+                    spec.commandLine(), option + " is " + value + ", but must be at least 1");
+        }
+        return value;
+    }
+}
