@@ -289,6 +289,86 @@ tests:
           - labels: ALERTS{alertname="TaffrailTransactionStuck", alertstate="firing", severity="critical", instance="stuck:9652"}
             value: 1
 
+  - name: a queue is held up and ages while its coordinator changes, and another one only briefly
+    interval: 1m
+    input_series:
+      - series: taffrail_queue_held_up{instance="n1:9652", queue="mail"}
+        values: 1x4 stale
+      - series: taffrail_queue_held_up{instance="n2:9652", queue="mail"}
+        values: _x4 1x10
+      - series: taffrail_queue_held_up{instance="n2:9652", queue="brief"}
+        values: 1x5 0x9
+      - series: taffrail_queue_retention_used_ratio{instance="n2:9652", queue="mail"}
+        values: 0.4x4 0.6x9
+    promql_expr_test:
+      - expr: ALERTS{alertname=~"TaffrailQueue.*", alertstate="firing"}
+        eval_time: 9m
+      - expr: ALERTS{alertname=~"TaffrailQueue.*", alertstate="firing"}
+        eval_time: 11m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailQueueHeldUp", alertstate="firing", severity="warning", queue="mail"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailQueueNearRetention", alertstate="firing", severity="warning", queue="mail"}
+            value: 1
+
+  - name: records of one queue expire during a failover, and another queue takes its old total along
+    interval: 1m
+    input_series:
+      - series: taffrail_queue_expired_total{instance="n1:9652", queue="mail"}
+        values: 0x4 stale
+      - series: taffrail_queue_expired_total{instance="n2:9652", queue="mail"}
+        values: _x5 3x9
+      - series: taffrail_queue_expired_total{instance="n1:9652", queue="old"}
+        values: 7x4 stale
+      - series: taffrail_queue_expired_total{instance="n2:9652", queue="old"}
+        values: _x5 7x9
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailQueueRecordsExpired", alertstate="firing"}
+        eval_time: 4m
+      - expr: ALERTS{alertname="TaffrailQueueRecordsExpired", alertstate="firing"}
+        eval_time: 7m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailQueueRecordsExpired", alertstate="firing", severity="critical", queue="mail"}
+            value: 1
+
+  - name: uploads stop on one broker, and catch up on another
+    interval: 1m
+    input_series:
+      - series: taffrail_tier_upload_lag_seconds{instance="stuck:9652"}
+        values: 0+60x20
+      - series: taffrail_tier_upload_lag_seconds{instance="slow:9652"}
+        values: 0+60x14 0x5
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailTierUploadsBehind", alertstate="firing"}
+        eval_time: 16m
+      - expr: ALERTS{alertname="TaffrailTierUploadsBehind", alertstate="firing"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailTierUploadsBehind", alertstate="firing", severity="warning", instance="stuck:9652"}
+            value: 1
+
+  - name: one broker loses the store, one loses it briefly, and one finds a single damaged object
+    interval: 1m
+    input_series:
+      - series: taffrail_tier_store_available{instance="cut:9652"}
+        values: 1 0x20
+      - series: taffrail_tier_store_available{instance="brief:9652"}
+        values: 1 0x5 1x14
+      - series: taffrail_tier_store_available{instance="damaged:9652"}
+        values: 1x21
+      - series: taffrail_tier_damaged_objects_total{instance="damaged:9652"}
+        values: 0 1x20
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailTierStoreFailing", alertstate="firing"}
+        eval_time: 10m
+      - expr: ALERTS{alertname="TaffrailTierStoreFailing", alertstate="firing"}
+        eval_time: 12m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailTierStoreFailing", alertstate="firing", severity="critical", instance="cut:9652"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailTierStoreFailing", alertstate="firing", severity="critical", instance="damaged:9652"}
+            value: 1
+
   - name: all pods are gone, so their series end
     interval: 15s
     input_series:

@@ -18,7 +18,7 @@ image:
 # The chart itself sets node.id, roles, rack, data.dir, controllers, insecure.listen and the addresses.
 config: {}
 
-# Topics, rules and quotas, as the file of `taffrail apply` has them (docs/commands.md). A Job applies them after each
+# Topics, queues, rules and quotas, as the file of `taffrail apply` has them (docs/commands.md). A Job applies them after each
 # installation and upgrade. It deletes no topic. Put names in quotes, because Helm reads no as false, and 1.10 as 1.1.
 apply: {}
 
@@ -27,6 +27,23 @@ storage:
   size: 100Gi
   class: "" # default: the cluster's default storage class
   annotations: {} # of the claims
+
+# Store for the closed segments of tiered topics (docs/tiers.md).
+tier:
+  store: "" # s3://BUCKET/PREFIX, or the path of a volume in extraVolumeMounts that all pods share
+  s3:
+    endpoint: "" # of a store that is compatible with S3, such as https://s3.example.com. Default: AWS
+    region: ""
+    # Secret with the keys of the bucket, and the names of its two entries. Default: the role in serviceAccount.annotations.
+    keys:
+      secret: ""
+      idKey: AWS_ACCESS_KEY_ID
+      secretKey: AWS_SECRET_ACCESS_KEY
+    # ConfigMap or Secret with the CAs of the store. Default: the public CAs.
+    caBundle:
+      configMap: ""
+      secret: ""
+      key: ca.crt
 
 resources:
   requests:

@@ -230,6 +230,71 @@ groups:
             `taffrail cluster health` shows what they lack.
           manual: docs/operations.md#taffrailtransactionstuck
 
+      - alert: TaffrailQueueHeldUp
+        expr: max without (instance, pod) (taffrail_queue_held_up) == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: Records or dead letters of the queue {{ $labels.queue }} have waited for a limit or a fault for 10 minutes.
+          description: Later records get no worker, even if they are due. Nothing is lost before their retention ends.
+          runbook: >-
+            Run `taffrail queue describe QUEUE`. It names the limit or the fault.
+          manual: docs/operations.md#taffrailqueueheldup
+
+      - alert: TaffrailQueueNearRetention
+        expr: max without (instance, pod) (taffrail_queue_retention_used_ratio) > 0.5
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The oldest unfinished record of the queue {{ $labels.queue }} has used {{ $value | humanizePercentage }} of its retention.
+          description: Retention does not wait for a queue. It deletes the record even if no worker has done it.
+          runbook: >-
+            Run `taffrail queue describe QUEUE`. Start or repair its workers, or raise retention.ms of its topic.
+          manual: docs/operations.md#taffrailqueuenearretention
+
+      # The total moves between brokers with its queue, so increase() would miss what expires during a failover.
+      - alert: TaffrailQueueRecordsExpired
+        expr: >-
+          max without (instance, pod) (taffrail_queue_expired_total)
+          > min without (instance, pod) (min_over_time(taffrail_queue_expired_total[1h]))
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Records of the queue {{ $labels.queue }} were deleted in the last hour before they were finished.
+          description: These jobs are neither done nor dead letters.
+          runbook: >-
+            Run `taffrail queue describe QUEUE`. Raise the retention of its topic, add workers, and have the jobs sent again.
+          manual: docs/operations.md#taffrailqueuerecordsexpired
+
+      - alert: TaffrailTierUploadsBehind
+        expr: taffrail_tier_upload_lag_seconds > 15 * 60
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A closed segment on {{ $labels.instance }} has waited {{ $value | humanizeDuration }} for its upload."
+          description: Brokers keep the records that are not uploaded, so their disks fill. The store alone could not restore them.
+          runbook: >-
+            Run `taffrail cluster health`. If the store fails, the node's log says why. Otherwise look for an open transaction with
+            `taffrail transaction list`, and compare the rate of uploads with that of producers.
+          manual: docs/operations.md#taffrailtieruploadsbehind
+
+      - alert: TaffrailTierStoreFailing
+        expr: taffrail_tier_store_available == 0 or increase(taffrail_tier_damaged_objects_total[1h]) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot use the store of tiered topics, or has found a damaged object in it."
+          description: Consumers cannot read the affected old records. Writes and reads of recent records continue while the disks have space.
+          runbook: >-
+            The node's log names the store or the object, the reason, and what to do. Do not delete any object. `taffrail tier verify
+            STORE` checks all objects.
+          manual: docs/operations.md#taffrailtierstorefailing
+
       - alert: TaffrailCertificateExpiresSoon
         expr: taffrail_tls_certificate_expiry_seconds - time() < 14 * 24 * 3600
         for: 5m

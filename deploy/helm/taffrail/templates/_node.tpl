@@ -79,6 +79,7 @@ spec:
         - name: TAFFRAIL_API_ADVERTISED
           value: $(POD_NAME).{{ $name }}-nodes.$(POD_NAMESPACE).svc:9650
         {{- if $tls }}{{ include "taffrail.tlsEnv" $ | nindent 8 }}{{ end }}
+        {{- with include "taffrail.tierEnv" . }}{{ . | nindent 8 }}{{ end }}
         {{- with include "taffrail.javaOptions" . }}
         - name: TAFFRAIL_JAVA_OPTS
           value: {{ . | quote }}
@@ -127,6 +128,11 @@ spec:
         - name: tmp
           mountPath: /tmp
         {{- if $tls }}{{ include "taffrail.tlsMount" $ | nindent 8 }}{{ end }}
+        {{- if include "taffrail.tierCaVolume" . }}
+        - name: tier-ca
+          mountPath: /etc/taffrail-tier
+          readOnly: true
+        {{- end }}
         {{- with .Values.extraVolumeMounts }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
@@ -138,6 +144,7 @@ spec:
       emptyDir: {}
     {{- if $tls }}{{ include "taffrail.tlsVolume" (list $ false) | nindent 4 }}{{ end }}
     {{- if (.Values.rack).nodeLabel }}{{ include "taffrail.rackVolume" . | nindent 4 }}{{ end }}
+    {{- with include "taffrail.tierCaVolume" . }}{{ . | nindent 4 }}{{ end }}
     {{- with .Values.extraVolumes }}
     {{- toYaml . | nindent 4 }}
     {{- end }}

@@ -30,6 +30,7 @@ data:
     # TLS is not enforced. Only the NetworkPolicy limits who can connect.
     insecure.listen: true
     {{- end }}
+    {{- with include "taffrail.tierSettings" . }}{{ . | nindent 4 }}{{ end }}
     {{- range $key, $value := .Values.config }}
     {{ $key }}: {{ kindIs "float64" $value | ternary (toJson $value) (toString $value) | quote }}
     {{- end }}

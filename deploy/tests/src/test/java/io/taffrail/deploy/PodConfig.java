@@ -95,6 +95,11 @@ final class PodConfig {
     private Map<String, String> environment(int ordinal, Map<String, String> labels) {
         Map<String, String> environment = new HashMap<>();
         for (V1EnvVar variable : container.getEnv()) {
+            if (variable.getValueFrom() != null
+                    && variable.getValueFrom().getSecretKeyRef() != null) {
+                environment.put(variable.getName(), "secret");
+                continue;
+            }
             environment.put(
                     variable.getName(),
                     variable.getValue() != null

@@ -1,0 +1,53 @@
+{{/* Settings of the store for tiered topics. Empty without tier.store. */}}
+{{- define "taffrail.tierSettings" -}}
+{{- $store := (.Values.tier).store | default "" -}}
+{{- $s3 := (.Values.tier).s3 | default dict -}}
+{{- $ca := include "taffrail.tierCaVolume" . -}}
+{{- if and (or $s3.endpoint $s3.region ($s3.keys).secret $ca) (not (hasPrefix "s3://" $store)) -}}
+{{- fail "tier.s3 needs a bucket: set tier.store to s3://BUCKET/PREFIX" -}}
+{{- end -}}
+{{- with $store -}}
+tier.store: {{ . | quote }}
+{{- end }}
+{{- with $s3.endpoint }}
+tier.s3.endpoint: {{ . | quote }}
+{{- end }}
+{{- with $s3.region }}
+tier.s3.region: {{ . | quote }}
+{{- end }}
+{{- if $ca }}
+tier.s3.ca.file: /etc/taffrail-tier/ca.crt
+{{- end }}
+{{- end }}
+
+{{/* Variables with the keys of the bucket. Empty without tier.s3.keys.secret. */}}
+{{- define "taffrail.tierEnv" -}}
+{{- $keys := ((.Values.tier).s3).keys | default dict -}}
+{{- with $keys.secret -}}
+- name: AWS_ACCESS_KEY_ID
+  valueFrom:
+    secretKeyRef:
+      name: {{ . | quote }}
+      key: {{ $keys.idKey | default "AWS_ACCESS_KEY_ID" | quote }}
+- name: AWS_SECRET_ACCESS_KEY
+  valueFrom:
+    secretKeyRef:
+      name: {{ . | quote }}
+      key: {{ $keys.secretKey | default "AWS_SECRET_ACCESS_KEY" | quote }}
+{{- end }}
+{{- end }}
+
+{{/* Volume with the CAs of the store. Empty without tier.s3.caBundle. */}}
+{{- define "taffrail.tierCaVolume" -}}
+{{- $bundle := ((.Values.tier).s3).caBundle | default dict -}}
+{{- if and $bundle.configMap $bundle.secret }}{{ fail "tier.s3.caBundle names a configMap and a secret: choose one" }}{{ end -}}
+{{- with $bundle.configMap | default $bundle.secret -}}
+- name: tier-ca
+  projected:
+    sources:
+      - {{ empty $bundle.secret | ternary "configMap" "secret" }}:
+          name: {{ . | quote }}
+          items:
+            - {key: {{ $bundle.key | default "ca.crt" | quote }}, path: ca.crt}
+{{- end }}
+{{- end }}
