@@ -133,7 +133,7 @@ final class PlacementHarm {
         somePartition().ifPresent(partition -> elect(partition, happened));
     }
 
-    private void elect(PartitionEntry partition, Runnable happened) {
+    void elect(PartitionEntry partition, Runnable happened) {
         int leader = chance.oneOf(partition.replicas()).brokerId();
         ElectLeadersRequest request =
                 ElectLeadersRequest.newBuilder()

@@ -11,11 +11,13 @@ import io.taffrail.broker.node.NodeExecutors;
 import io.taffrail.broker.node.NodeMetrics;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.DataDirectoryException;
+import io.taffrail.broker.storage.StoppedDirectory;
 import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
+import io.taffrail.testsupport.SimulatedExecutor;
 import io.taffrail.testsupport.SimulatedProcess;
 import io.taffrail.testsupport.StopMode;
 import java.io.IOException;
@@ -24,6 +26,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /** Broker with all parts of a real node, on a simulated disk. */
 public final class SimBroker extends SimNode {
@@ -38,13 +42,18 @@ public final class SimBroker extends SimNode {
     private static final Duration NOTICE = Duration.ofMillis(1);
     private static final Duration SLOWEST_FSYNC = Duration.ofMillis(4);
 
+    private static final Duration SLOWEST_UPLOAD = Duration.ofMillis(400);
+    private static final Duration SLOWEST_DOWNLOAD = Duration.ofMillis(40);
+
     private SimulatedDisk disk;
     private final PlantedBug bug;
     private final SimInvariants invariants;
     private final Optional<SimGroup> group;
+    private final Optional<SimTiers> tiers;
     private final SimMachine machine;
     private final NodeConfig config;
     private Optional<Broker> broker = Optional.empty();
+    private long uploadsHangUntilNanos;
     private boolean ready;
     private SimpleMeterRegistry meters = new SimpleMeterRegistry();
     private final DiskStall stall = new DiskStall(this);
@@ -55,10 +64,12 @@ public final class SimBroker extends SimNode {
             String controllers,
             PlantedBug bug,
             SimInvariants invariants,
-            Optional<SimGroup> group) {
+            Optional<SimGroup> group,
+            Optional<SimTiers> tiers) {
         super(world, id);
         this.bug = bug;
         this.group = group;
+        this.tiers = tiers;
         this.invariants = invariants;
         this.disk = newDisk();
         this.machine = new SimMachine(world, bug);
@@ -85,19 +96,23 @@ public final class SimBroker extends SimNode {
             return NodeConfig.load(
                     Optional.empty(),
                     Map.of(),
-                    List.of(
-                            "node.id=" + id(),
-                            "roles=broker",
-                            "rack=zone-" + id() % RACKS,
-                            "data.dir=" + DATA,
-                            "api.listen=" + host().address(),
-                            "disk.reserve.bytes=" + RESERVE_BYTES,
-                            "journal.bytes=" + JOURNAL_BYTES,
-                            "replica.lag.ms=" + LAG_MS,
-                            "scrub.interval.ms=500",
-                            "checkpoint.interval.ms=2000",
-                            "compaction.interval.ms=4000",
-                            "controllers=" + controllers));
+                    Stream.concat(
+                                    tiers.stream()
+                                            .flatMap(any -> SimTiers.BROKER_SETTINGS.stream()),
+                                    Stream.of(
+                                            "node.id=" + id(),
+                                            "roles=broker",
+                                            "rack=zone-" + id() % RACKS,
+                                            "data.dir=" + DATA,
+                                            "api.listen=" + host().address(),
+                                            "disk.reserve.bytes=" + RESERVE_BYTES,
+                                            "journal.bytes=" + JOURNAL_BYTES,
+                                            "replica.lag.ms=" + LAG_MS,
+                                            "scrub.interval.ms=500",
+                                            "checkpoint.interval.ms=2000",
+                                            "compaction.interval.ms=4000",
+                                            "controllers=" + controllers))
+                            .toList());
         } catch (ConfigException e) {
             throw new IllegalStateException(e);
         }
@@ -146,10 +161,12 @@ public final class SimBroker extends SimNode {
                         clock(),
                         world().network().channelsOf(host(), started),
                         ServingPath.COPIED,
-                        invariants.observed(bug.rules(), this),
+                        invariants.observed(tiers.map(SimTiers::rules).orElseGet(bug::rules), this),
                         bug.images(),
-                        group.map(present -> present.rules(this))
-                                .orElse(CoordinatorRules.PROTOCOL));
+                        group.map(present -> present.rules(this)).orElse(CoordinatorRules.PROTOCOL),
+                        settings ->
+                                tiers.map(present -> present.storeOf(this))
+                                        .orElseGet(() -> settings.open(disk)));
         Broker made =
                 new Broker(
                         config,
@@ -189,7 +206,26 @@ public final class SimBroker extends SimNode {
                 process.executor("fetcher"),
                 process.executor("append"),
                 process.executor("reader"),
-                Runnable::run); // the only thread of the simulation must not wait for another
+                Runnable::run, // the only thread of the simulation must not wait for another
+                uploader(process.slowExecutor("upload", SLOWEST_UPLOAD)),
+                process.slowExecutor("download", SLOWEST_DOWNLOAD));
+    }
+
+    private Executor uploader(SimulatedExecutor thread) {
+        return task -> {
+            long hangNanos = uploadsHangUntilNanos - world().scheduler().nanoTime();
+            if (hangNanos > 0) {
+                world().scheduler().afterNanos(hangNanos, () -> thread.execute(task));
+            } else {
+                thread.execute(task);
+            }
+        };
+    }
+
+    /** Lets no upload or sweep begin for a while. */
+    void hangUploads(Duration time) {
+        world().note("the uploads of " + this + " hang");
+        uploadsHangUntilNanos = world().scheduler().nanoTime() + time.toNanos();
     }
 
     /** Ends a process that cannot continue, and starts it again as a supervisor would. */
@@ -284,6 +320,11 @@ public final class SimBroker extends SimNode {
         kill();
         world().note(this + " loses its disk");
         disk = newDisk();
+    }
+
+    /** Opens its data directory for a recovery, while the process is down. */
+    StoppedDirectory stoppedDirectory() throws IOException {
+        return StoppedDirectory.open(disk, DATA, machine);
     }
 
     /** Returns a copy of the disk's present content. */

@@ -56,7 +56,9 @@ public final class SimClients {
         while (!stopped && producers.size() < partitions) {
             int partition = producers.size();
             produce(topic, partition);
-            read(topic, partition);
+            if (!history.isLossy()) {
+                read(topic, partition);
+            }
         }
     }
 
@@ -105,11 +107,15 @@ public final class SimClients {
         return producers.stream().allMatch(SimProducer::isIdle);
     }
 
-    /** Replaces all readers by new ones that start at the beginning of each partition. */
-    void readAnew(String topic) {
+    void stopReading() {
         readers.forEach(SimReader::stop);
         readers.clear();
         streamReader.ifPresent(SimStreamReader::stop);
+    }
+
+    /** Replaces all readers by new ones that start at the beginning of each partition. */
+    void readAnew(String topic) {
+        stopReading();
         history.forgetReads();
         IntStream.range(0, producers.size()).forEach(partition -> read(topic, partition));
     }

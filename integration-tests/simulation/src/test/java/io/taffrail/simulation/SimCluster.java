@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
@@ -50,6 +51,8 @@ public final class SimCluster {
     private final SimTable table;
     private final Optional<SimGroup> group;
     private final Optional<SimTransactions> transactions;
+    private final Optional<SimTiers> tiers;
+    private final SimRaft raft;
     private final SimCopies copies = new SimCopies(this);
     private boolean topicMade;
     private TopicId topicId;
@@ -78,22 +81,28 @@ public final class SimCluster {
                             LogServiceGrpc.getFetchMethod().getFullMethodName(),
                             PlantedBug::withoutLeadersEnd);
         }
-        SimRaft raft =
+        this.tiers = options.tier().map(tiered -> new SimTiers(this, tiered));
+        raft =
                 new SimRaft(
                         world.scheduler(),
                         world.network(),
                         world.newId().toString(),
-                        invariants.observed(bug.decisions()));
+                        invariants.observed(
+                                tiers.map(SimTiers::decisions).orElseGet(bug::decisions)));
+        tiers.ifPresent(present -> raft.withhold(present.lateCommits()::keeps));
         for (int i = 0; i < options.controllers(); i++) {
             controllers.add(new SimController(world, raft, FIRST_CONTROLLER + i, bug));
         }
         String addresses =
                 controllers.stream().map(SimCluster::listed).collect(Collectors.joining(","));
         for (int i = 0; i < options.brokers(); i++) {
-            brokers.add(new SimBroker(world, i, addresses, bug, invariants, group));
+            brokers.add(new SimBroker(world, i, addresses, bug, invariants, group, tiers));
         }
         List<HostPort> doors = brokers.stream().map(each -> each.host().address()).toList();
         clients = new SimClients(world, doors, new SimHistory(this::committedEnd));
+        if (options.isLossy()) {
+            clients.history().allowLoss();
+        }
         admin = new SimAdmin(world, clients.door());
         topicCycle = new SimTopicCycle(this, admin, clients.door());
         farewell = new BrokerFarewell(this, admin);
@@ -112,20 +121,25 @@ public final class SimCluster {
         nodes().forEach(SimNode::start);
         require("every broker is ready", () -> brokers.stream().allMatch(SimBroker::isReady));
         createTopic();
-        table.create();
+        if (!options.isLossy()) {
+            table.create();
+        }
         transactions.ifPresent(SimTransactions::create);
         require(
                 "the topics are made",
                 () ->
                         topicMade
-                                && table.isMade()
+                                && (table.isMade() || options.isLossy())
                                 && transactions.map(SimTransactions::isMade).orElse(true));
         topicId = image().topic(TOPIC).orElseThrow().topic().topicId();
         clients.work(TOPIC, options.partitions());
-        clients.follow(TOPIC);
-        table.work();
+        if (!options.isLossy()) {
+            clients.follow(TOPIC);
+            table.work();
+        }
         group.ifPresent(SimGroup::start);
         transactions.ifPresent(SimTransactions::work);
+        tiers.ifPresent(SimTiers::start);
     }
 
     long committedEnd(int partition) {
@@ -140,6 +154,8 @@ public final class SimCluster {
                         .setReplicationFactor(options.replicationFactor())
                         .putConfigs("min.insync.replicas", "" + options.minIsr())
                         .putConfigs("flush", options.flush())
+                        .putAllConfigs(options.tierConfigs())
+                        .putAllConfigs(options.tier().map(TierOptions::limits).orElse(Map.of()))
                         .build();
         admin.<CreateTopicResponse>ask(
                 "topic " + TOPIC,
@@ -155,7 +171,7 @@ public final class SimCluster {
     }
 
     /** Runs until {@code condition} holds, which is checked every {@link #LOOK_EVERY}. */
-    private boolean runUntil(BooleanSupplier condition, Duration atMost) {
+    boolean runUntil(BooleanSupplier condition, Duration atMost) {
         long endNanos = world.scheduler().nanoTime() + atMost.toNanos();
         while (world.scheduler().nanoTime() <= endNanos) {
             if (condition.getAsBoolean()) {
@@ -167,10 +183,13 @@ public final class SimCluster {
     }
 
     /** Runs for {@code time}, and checks the invariants every {@link #STEP}. */
-    private void runFor(Duration time) {
+    void runFor(Duration time) {
         for (Duration left = time; !left.isZero() && !left.isNegative(); left = left.minus(STEP)) {
             world.scheduler().runFor(STEP);
-            invariants.check(image(), brokers);
+            if (!clients.history().isLossy()) {
+                invariants.check(image(), brokers);
+            }
+            tiers.ifPresent(SimTiers::checkStep);
             group.ifPresent(SimGroup::checkStep);
         }
     }
@@ -204,6 +223,7 @@ public final class SimCluster {
         nodes().forEach(SimNode::start);
         world.scheduler().after(LONGEST_UNDO, () -> nodes().forEach(SimNode::start));
         group.ifPresent(SimGroup::heal);
+        tiers.ifPresent(SimTiers::heal);
         clients.stopProducing();
         table.stop();
         transactions.ifPresent(SimTransactions::stop);
@@ -229,6 +249,9 @@ public final class SimCluster {
                                         .filter(present -> present.compacts(entry))
                                         .isEmpty(),
                 brokers);
+        if (options.isLossy()) {
+            return;
+        }
         table.check(image());
         clients.readAnew(TOPIC);
         settle("all that was acknowledged can be read", clients::allRead, enough);
@@ -248,14 +271,14 @@ public final class SimCluster {
         return !runUntil(() -> idle.invariants().log().size() > batches, GROUP_IDLES);
     }
 
-    private void settle(String what, BooleanSupplier condition, BooleanSupplier enough) {
+    void settle(String what, BooleanSupplier condition, BooleanSupplier enough) {
         if (!runUntil(() -> enough.getAsBoolean() || condition.getAsBoolean(), SETTLE_AT_MOST)) {
             image().forEachPartition(entry -> world.note(entry.toString()));
             world.failed("stuck", new IllegalStateException("not so after the healing: " + what));
         }
     }
 
-    private boolean isWhole() {
+    boolean isWhole() {
         MetadataImage image = image();
         boolean[] whole = {image.topic(TOPIC).isPresent()};
         image.forEachPartition(partition -> whole[0] &= isWhole(partition));
@@ -324,6 +347,22 @@ public final class SimCluster {
 
     Optional<SimGroup> group() {
         return group;
+    }
+
+    /** Returns the tiers of a cluster that has tiered topics. */
+    SimTiers tiers() {
+        return tiers.orElseThrow();
+    }
+
+    String clusterId() {
+        return raft.clusterId();
+    }
+
+    /** Makes the controllers those of another cluster, while all nodes are down. */
+    void succeedWith(String clusterId, ControllerState first) {
+        raft.rename(clusterId);
+        controllers.forEach(controller -> controller.beginWith(first));
+        newest = first.image();
     }
 
     SimCopies copies() {

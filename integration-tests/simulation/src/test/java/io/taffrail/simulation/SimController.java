@@ -6,6 +6,7 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.taffrail.controller.ControllerPeer;
 import io.taffrail.controller.ControllerSettings;
+import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.service.ControllerExecutors;
 import io.taffrail.controller.service.ControllerServices;
@@ -14,8 +15,11 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.recovery.Survivor;
 import io.taffrail.simulation.raft.SimRaft;
 import io.taffrail.simulation.raft.SimRaftDisk;
 import io.taffrail.simulation.raft.SimRaftMember;
@@ -25,7 +29,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 
 /** Controller services on a member of the simulated Raft group. Its disk loses nothing. */
 public final class SimController extends SimNode {
@@ -35,7 +41,7 @@ public final class SimController extends SimNode {
     private final SimRaft raft;
     private final PlantedBug bug;
     private final DirectoryId directoryId;
-    private final SimRaftDisk disk = new SimRaftDisk();
+    private SimRaftDisk disk = new SimRaftDisk();
     private final ControllerSettings settings;
     private int firstFeatureLevel = FeatureLevel.MAX;
     private Optional<ControllerServices> services = Optional.empty();
@@ -107,6 +113,31 @@ public final class SimController extends SimNode {
     /** Sets the feature level of the new cluster. Must be called before the first start. */
     void formAt(int featureLevel) {
         firstFeatureLevel = featureLevel;
+    }
+
+    /** Replaces its log by the first state of another cluster, while the process is down. */
+    void beginWith(ControllerState first) {
+        disk = SimRaftDisk.with(first);
+        lastState = Optional.empty();
+    }
+
+    /** Returns the report for a recovery, as if its log ended with {@code known}. */
+    Survivor report(String clusterId, MetadataImage known) {
+        return new Survivor(
+                clusterId,
+                id(),
+                directoryId,
+                known.featureLevel(),
+                clock().wallMs(),
+                Optional.of(known.version()),
+                OptionalLong.empty(),
+                MetadataVersion.NONE,
+                List.of());
+    }
+
+    /** Appends a command to the log of the active controller. */
+    CompletableFuture<?> submit(Command command) {
+        return services.orElseThrow().quorum().submit(command, clock().wallMs());
     }
 
     private TopicId newTopicId() {

@@ -84,7 +84,32 @@ public enum SimFault {
     /** An operator resets the group to the first records. */
     GROUP_RESET,
     /** The broker of a member cannot reach some other nodes until the end. Clients reach it. */
-    LASTING_CUT;
+    LASTING_CUT,
+    /** All requests to the object store fail for a while. */
+    STORE_DOWN,
+    /** A share of the requests to the store fails. Some of them take effect, at once or later. */
+    STORE_FAILS,
+    /** PUTs time out, and take effect seconds later. */
+    LATE_PUT,
+    /** A share of the downloads has a flipped bit. */
+    DAMAGED_DOWNLOAD,
+    /** The uploads and sweeps of a leader hang, while another broker takes its place. */
+    HUNG_UPLOADS,
+    /** Commits of tiers reach the controllers again, or late. */
+    LATE_COMMIT,
+    /** A replica falls behind, and then is the only one that runs. */
+    STALE_SURVIVOR,
+    /** The same, and the last commits of the former leaders arrive after its election. */
+    LATE_FORMER_LEADER,
+    /** All brokers lose their power at once. */
+    BLACKOUT;
+
+    /** Returns the faults of the object store and of commits, together with others. */
+    static Set<SimFault> ofTiersAnd(Set<SimFault> others) {
+        Set<SimFault> faults = EnumSet.range(STORE_DOWN, LATE_COMMIT);
+        faults.addAll(others);
+        return faults;
+    }
 
     private static Set<SimFault> ofClustersExcept(Set<SimFault> excluded) {
         Set<SimFault> faults = EnumSet.range(KILL, DISK_SET_BACK);

@@ -29,6 +29,7 @@ public final class SimHistory {
     private final IntToLongFunction committedEnd;
     private final Map<Integer, End> ends = new TreeMap<>(); // by partition
     private boolean endsMayFall;
+    private boolean lossy;
     private final Map<String, Integer> sent = new LinkedHashMap<>(); // record → partition
     private final Map<Place, String> seen = new TreeMap<>(); // acknowledged or read
     private final Map<String, Place> places = new LinkedHashMap<>(); // of all that were seen
@@ -57,6 +58,15 @@ public final class SimHistory {
 
     void acknowledgedTo(int partition, End end) {
         ends.put(partition, end);
+    }
+
+    /** Notes that acknowledged records may be lost, so that their offsets get other records. */
+    void allowLoss() {
+        lossy = true;
+    }
+
+    boolean isLossy() {
+        return lossy;
     }
 
     /** Returns the end of the last acknowledged record. */
@@ -93,6 +103,10 @@ public final class SimHistory {
         seen("read", record, place);
     }
 
+    void uploaded(String record, int partition, long offset) {
+        seen("uploaded", record, new Place(partition, offset));
+    }
+
     private void seen(String how, String record, Place place) {
         if (place.offset() >= committedEnd.applyAsLong(place.partition())) {
             anomalies.add(
@@ -104,12 +118,12 @@ public final class SimHistory {
             anomalies.add("phantom: %s was %s at %s".formatted(record, how, place));
         }
         String other = seen.putIfAbsent(place, record);
-        if (other != null && !other.equals(record)) {
+        if (!lossy && other != null && !other.equals(record)) {
             anomalies.add(
                     "two records at %s: %s, and %s was %s".formatted(place, other, record, how));
         }
         Place elsewhere = places.putIfAbsent(record, place);
-        if (elsewhere != null && !elsewhere.equals(place)) {
+        if (!lossy && elsewhere != null && !elsewhere.equals(place)) {
             anomalies.add(
                     "doubled: %s is at %s, and was %s at %s"
                             .formatted(record, elsewhere, how, place));

@@ -5,6 +5,7 @@ import io.taffrail.broker.partition.FollowerState;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.partition.LeadershipStart;
 import io.taffrail.broker.partition.ReplicaRules;
+import io.taffrail.broker.tier.TierPlan;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
@@ -119,6 +120,11 @@ final class SimInvariants {
             public FollowerState follower(int brokerId, int leaderEpoch) {
                 return rules.follower(brokerId, leaderEpoch);
             }
+
+            @Override
+            public TierPlan tiers() {
+                return rules.tiers();
+            }
         };
     }
 
@@ -139,6 +145,13 @@ final class SimInvariants {
             }
         }
         return end;
+    }
+
+    /** Returns the log of the leader in this entry, once that leader has taken its role. */
+    Optional<PartitionLog> leadersLog(PartitionEntry entry) {
+        return Optional.ofNullable(leaderships.get(EpochKey.of(entry)))
+                .filter(Leadership::isAlive)
+                .flatMap(leadership -> leadership.broker.log(entry));
     }
 
     /** Returns whether the newest leader has that replica in its ISR. */

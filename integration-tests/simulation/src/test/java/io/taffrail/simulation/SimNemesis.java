@@ -21,6 +21,7 @@ public final class SimNemesis {
     private final TopicHarm topics;
     private final PlacementHarm places;
     private final GroupHarm group;
+    private final TierHarm tiers;
     private final Duration longestPeace;
     private final List<SimFault> faults;
     private final Map<SimFault, Integer> done = new EnumMap<>(SimFault.class);
@@ -37,6 +38,7 @@ public final class SimNemesis {
         this.topics = new TopicHarm(cluster, chance, cluster.admin());
         this.places = new PlacementHarm(cluster, chance, cluster.admin());
         this.group = new GroupHarm(cluster, chance);
+        this.tiers = new TierHarm(cluster, chance);
         // Members recover faster than nodes, so their faults only meet if there are more of them.
         this.longestPeace = LONGEST_PEACE.dividedBy(cluster.group().isPresent() ? 2 : 1);
         this.faults = List.copyOf(faults.stream().sorted().toList());
@@ -108,6 +110,15 @@ public final class SimNemesis {
             case STREAMS_AGE -> group.ageStreams(happened);
             case LASTING_CUT -> group.cutBroker(happened);
             case GROUP_RESET -> group.reset(happened);
+            case STORE_DOWN -> tiers.stopStore(happened);
+            case STORE_FAILS -> tiers.failRequests(happened);
+            case LATE_PUT -> tiers.delayPuts(happened);
+            case DAMAGED_DOWNLOAD -> tiers.damageDownloads(happened);
+            case HUNG_UPLOADS -> tiers.hangUploads(places, happened);
+            case LATE_COMMIT -> tiers.delayCommits(happened);
+            case STALE_SURVIVOR -> tiers.leaveStaleReplica(happened);
+            case LATE_FORMER_LEADER -> tiers.commitAfterUncleanElection(happened);
+            case BLACKOUT -> tiers.cutAllPower(happened);
         }
     }
 }

@@ -2,6 +2,7 @@
 package io.taffrail.simulation;
 
 import io.taffrail.broker.group.GroupBug;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -10,6 +11,7 @@ import java.util.Optional;
  * @param flush of the topic: {@code commit} or {@code os}
  * @param group bug of the coordinators, which may be {@code NONE}; empty if no group reads
  * @param writers whether clients run transactions; not together with {@code group}
+ * @param tier how its topics are tiered; empty if they are not
  */
 public record SimOptions(
         int controllers,
@@ -19,7 +21,8 @@ public record SimOptions(
         int minIsr,
         String flush,
         Optional<GroupBug> group,
-        boolean writers) {
+        boolean writers,
+        Optional<TierOptions> tier) {
     /** Creates the options of a cluster without a consumer group and writers. */
     public SimOptions(
             int controllers,
@@ -36,7 +39,8 @@ public record SimOptions(
                 minIsr,
                 flush,
                 Optional.empty(),
-                false);
+                false,
+                Optional.empty());
     }
 
     /** One controller, one broker, one replica. */
@@ -57,12 +61,21 @@ public record SimOptions(
                 minIsr,
                 policy,
                 group,
-                writers);
+                writers,
+                tier);
     }
 
     public SimOptions withBrokers(int count) {
         return new SimOptions(
-                controllers, count, partitions, replicationFactor, minIsr, flush, group, writers);
+                controllers,
+                count,
+                partitions,
+                replicationFactor,
+                minIsr,
+                flush,
+                group,
+                writers,
+                tier);
     }
 
     public SimOptions withGroup(GroupBug bug) {
@@ -74,11 +87,43 @@ public record SimOptions(
                 minIsr,
                 flush,
                 Optional.of(bug),
-                writers);
+                writers,
+                tier);
     }
 
     public SimOptions withWriters() {
         return new SimOptions(
-                controllers, brokers, partitions, replicationFactor, minIsr, flush, group, true);
+                controllers,
+                brokers,
+                partitions,
+                replicationFactor,
+                minIsr,
+                flush,
+                group,
+                true,
+                tier);
+    }
+
+    SimOptions withTier(TierOptions tiered) {
+        return new SimOptions(
+                controllers,
+                brokers,
+                partitions,
+                replicationFactor,
+                minIsr,
+                flush,
+                group,
+                writers,
+                Optional.of(tiered));
+    }
+
+    /** Returns whether the faults may lose acknowledged records that are not uploaded. */
+    boolean isLossy() {
+        return tier.filter(TierOptions::lossy).isPresent();
+    }
+
+    /** Returns the settings that make a topic tiered, or none. */
+    Map<String, String> tierConfigs() {
+        return tier.map(TierOptions::configs).orElse(Map.of());
     }
 }

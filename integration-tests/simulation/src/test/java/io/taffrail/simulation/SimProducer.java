@@ -40,6 +40,7 @@ final class SimProducer {
     private long producerId;
     private int producerEpoch;
     private int nextSequence;
+    private int nextRecord; // unlike the sequence, it continues with a new producer id
     private List<String> unanswered = List.of();
     private int leaderEpoch; // newest epoch that it knows
     private int attempt;
@@ -66,6 +67,13 @@ final class SimProducer {
 
     void start() {
         thread.execute(this::init);
+    }
+
+    /** Starts with an id that the cluster is assumed to have just assigned. */
+    void startAs(long id, int epoch) {
+        producerId = id;
+        producerEpoch = epoch;
+        thread.execute(this::next);
     }
 
     /** Stops sending new records. A request without an answer is still repeated. */
@@ -100,7 +108,7 @@ final class SimProducer {
         unanswered = new ArrayList<>();
         int count = 1 + world.random().nextInt(MOST_RECORDS);
         for (int i = 0; i < count; i++) {
-            String record = name + "-" + (nextSequence + i);
+            String record = name + "-" + nextRecord++;
             unanswered.add(record);
             history.sent(record, partition);
         }
@@ -174,6 +182,13 @@ final class SimProducer {
     }
 
     private void failed(Optional<LogFailure> failure) {
+        if (history.isLossy()
+                && failure.map(LogFailure::error).filter(SimProducer::isWrong).isPresent()) {
+            unanswered = List.of();
+            nextSequence = 0;
+            init();
+            return;
+        }
         failure.map(LogFailure::error)
                 .filter(SimProducer::isWrong)
                 .ifPresent(

@@ -112,6 +112,7 @@ final class SimTopicCycle {
                         .setReplicationFactor(cluster.options().replicationFactor())
                         .putConfigs("min.insync.replicas", "" + cluster.options().minIsr())
                         .putConfigs("flush", cluster.options().flush())
+                        .putAllConfigs(cluster.options().tierConfigs())
                         .build();
         admin.<CreateTopicResponse>ask(
                 "topic " + NAME,

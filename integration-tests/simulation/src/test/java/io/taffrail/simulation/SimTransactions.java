@@ -45,7 +45,7 @@ final class SimTransactions {
     }
 
     void create() {
-        create(topic(LEDGER, 2).build());
+        create(topic(LEDGER, 2).putAllConfigs(cluster.options().tierConfigs()).build());
         create(
                 topic(BALANCES, 1)
                         .putConfigs("cleanup.policy", "compact")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.raft;
 
+import io.taffrail.controller.decide.Command;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.simulation.network.SimHost;
@@ -9,6 +10,7 @@ import io.taffrail.testsupport.SimulatedScheduler;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * Raft group: its members and the transport of their messages. A message may be lost where a link
@@ -19,8 +21,9 @@ public final class SimRaft {
 
     private final SimulatedScheduler scheduler;
     private final SimNetwork network;
-    private final String clusterId;
+    private String clusterId;
     private final Decisions decisions;
+    private Predicate<Command> withheld = command -> false;
     private final Map<Integer, SimHost> hosts = new TreeMap<>();
     private final Map<Integer, DirectoryId> directories = new TreeMap<>();
     private final Map<Integer, SimRaftMember> members = new TreeMap<>();
@@ -46,7 +49,21 @@ public final class SimRaft {
         members.put(nodeId, member);
     }
 
-    String clusterId() {
+    /** Gives the group the id of another cluster, while all members are down. */
+    public void rename(String newClusterId) {
+        clusterId = newClusterId;
+    }
+
+    /** Refuses the commands for which {@code test} is true, before they enter the log. */
+    public void withhold(Predicate<Command> test) {
+        withheld = test;
+    }
+
+    boolean withholds(Command command) {
+        return withheld.test(command);
+    }
+
+    public String clusterId() {
         return clusterId;
     }
 

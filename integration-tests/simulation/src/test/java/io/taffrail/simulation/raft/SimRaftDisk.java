@@ -18,6 +18,14 @@ public final class SimRaftDisk {
     private OptionalInt votedFor = OptionalInt.empty();
     private ControllerState snapshot = ControllerState.EMPTY;
 
+    /** Returns a disk whose log begins after {@code state}. */
+    public static SimRaftDisk with(ControllerState state) {
+        SimRaftDisk disk = new SimRaftDisk();
+        disk.snapshot = state;
+        disk.term = state.image().version().term();
+        return disk;
+    }
+
     long term() {
         return term;
     }

@@ -300,7 +300,7 @@ public final class SimRaftMember implements Quorum {
 
     @Override
     public CompletableFuture<Applied> submit(Command command, long timeMs) {
-        if (!leads) {
+        if (!leads || group.withholds(command)) {
             return CompletableFuture.failedFuture(notActive());
         }
         disk.append(new SimRaftDisk.Entry(disk.term(), Optional.of(command), timeMs));

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.simulation;
+
+import io.taffrail.testsupport.SimulatedStore;
+import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.StoreException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Object store that all brokers share. Has faults, and reports each change to a listener. */
+final class SimBucket extends ForwardingStore {
+    private final SimulatedStore store;
+    private final Listener listener;
+    private final List<Map.Entry<String, byte[]>> heldPuts = new ArrayList<>();
+    private boolean holdsPuts;
+    private boolean damages;
+    private int failures;
+    private int damagedDownloads;
+
+    /** Receiver of changes, which may or may not have taken effect. */
+    interface Listener {
+        void onPut(String key);
+
+        void onDelete(String key);
+
+        void onLatePuts();
+    }
+
+    SimBucket(SimulatedStore store, Listener listener) {
+        super(store);
+        this.store = store;
+        this.listener = listener;
+        store.pageObjects(20);
+    }
+
+    /** Returns the present objects, in a store without faults. */
+    SimulatedStore snapshot() {
+        return store.snapshot();
+    }
+
+    List<String> keys() {
+        return store.keys();
+    }
+
+    void down(boolean down) {
+        store.down(down);
+    }
+
+    void failShare(double share) {
+        store.failShare(share);
+    }
+
+    void damageShare(double share) {
+        damages = share > 0;
+        store.damageShare(share);
+    }
+
+    /** Sets whether PUTs time out, and wait for {@link #finishLatePuts}. */
+    void holdPuts(boolean holds) {
+        holdsPuts = holds;
+    }
+
+    boolean hasHeldPuts() {
+        return !heldPuts.isEmpty();
+    }
+
+    /** Returns the number of PUTs and downloads that the store has failed. */
+    int failures() {
+        return failures;
+    }
+
+    int damagedDownloads() {
+        return damagedDownloads;
+    }
+
+    /** Stores the PUTs that have timed out, and returns their number. The store may fail some. */
+    int finishLatePuts() {
+        int count = store.finishLatePuts();
+        for (Map.Entry<String, byte[]> held : heldPuts) {
+            try {
+                store.put(held.getKey(), Content.of(held.getValue()));
+                count++;
+            } catch (StoreException e) {
+                // It is lost, like any other PUT that fails.
+            }
+        }
+        heldPuts.clear();
+        listener.onLatePuts();
+        return count;
+    }
+
+    void heal() {
+        down(false);
+        failShare(0);
+        damageShare(0);
+        holdPuts(false);
+        finishLatePuts();
+    }
+
+    @Override
+    public void put(String key, Content content) throws StoreException {
+        if (holdsPuts) {
+            heldPuts.add(Map.entry(key, bytesOf(content)));
+            throw new StoreException(StoreException.Kind.UNAVAILABLE, "the PUT has timed out");
+        }
+        try {
+            store.put(key, content);
+        } catch (StoreException e) {
+            throw counted(e);
+        } finally {
+            listener.onPut(key);
+        }
+    }
+
+    @Override
+    public ByteBuffer get(String key, long position, int bytes) throws StoreException {
+        try {
+            ByteBuffer answer = store.get(key, position, bytes);
+            if (damages && !answer.equals(snapshot().get(key, position, bytes))) {
+                damagedDownloads++;
+            }
+            return answer;
+        } catch (StoreException e) {
+            throw counted(e);
+        }
+    }
+
+    @Override
+    public ByteBuffer getWhole(String key, int maxBytes) throws StoreException {
+        ByteBuffer answer = store.getWhole(key, maxBytes);
+        if (damages && !answer.equals(snapshot().getWhole(key, maxBytes))) {
+            damagedDownloads++;
+        }
+        return answer;
+    }
+
+    private StoreException counted(StoreException failure) {
+        failures += failure.isOfObject() ? 0 : 1;
+        return failure;
+    }
+
+    @Override
+    public void delete(String key) throws StoreException {
+        try {
+            store.delete(key);
+        } finally {
+            listener.onDelete(key);
+        }
+    }
+}

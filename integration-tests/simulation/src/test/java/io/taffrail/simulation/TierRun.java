@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.simulation;
+
+import com.google.common.base.Throwables;
+import io.taffrail.controller.decide.ControllerState;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Result of one simulated run with tiered topics.
+ *
+ * @param effects how often each part of tiered storage was reached
+ */
+record TierRun(SimRun run, Map<TierEffect, Integer> effects) {
+    private static final Duration HALF = Duration.ofMillis(7_500);
+
+    /** Longest time for which a fault can have effects after it began. */
+    private static final Duration AFTERMATH = Duration.ofSeconds(12);
+
+    static TierRun of(long seed, SimOptions options, Set<SimFault> faults) {
+        SimCluster cluster = new SimCluster(seed, options);
+        List<String> wrong = new ArrayList<>();
+        List<SimNemesis> halves = new ArrayList<>();
+        try (LoggedBugs bugs = new LoggedBugs()) {
+            try {
+                run(cluster, faults, halves, wrong);
+            } catch (IOException | RuntimeException e) {
+                wrong.add("the run itself failed: " + Throwables.getStackTraceAsString(e));
+            }
+            wrong.addAll(cluster.anomalies());
+            wrong.addAll(bugs.bugs());
+        }
+        Map<SimFault, Integer> done = new EnumMap<>(SimFault.class);
+        halves.forEach(
+                half ->
+                        half.done()
+                                .forEach((fault, times) -> done.merge(fault, times, Integer::sum)));
+        return new TierRun(
+                new SimRun(
+                        seed,
+                        done,
+                        cluster.world().network().lateArrivals(),
+                        cluster.clients().history().acknowledgedCount(),
+                        wrong,
+                        cluster.world().trace()),
+                cluster.tiers().effects());
+    }
+
+    private static void run(
+            SimCluster cluster, Set<SimFault> faults, List<SimNemesis> halves, List<String> wrong)
+            throws IOException {
+        BooleanSupplier hasFailed = () -> !cluster.anomalies().isEmpty();
+        cluster.start();
+        halves.add(cluster.disturb(faults, HALF, hasFailed));
+        ControllerState old = cluster.controllers().get(0).state().orElseThrow();
+        halves.add(cluster.disturb(faults, HALF, hasFailed));
+        long quietNanos = cluster.world().scheduler().nanoTime() + AFTERMATH.toNanos();
+        if (hasFailed.getAsBoolean()) {
+            return;
+        }
+        cluster.healAndSettle(hasFailed);
+        cluster.runUntil(
+                hasFailed, Duration.ofNanos(quietNanos - cluster.world().scheduler().nanoTime()));
+        if (!hasFailed.getAsBoolean() && !cluster.options().isLossy()) {
+            wrong.addAll(cluster.clients().history().lost());
+        }
+        if (!hasFailed.getAsBoolean()) {
+            new TierEnding(cluster, hasFailed).run(old);
+        }
+    }
+}
