@@ -35,6 +35,19 @@ unpack_package() {
   require "$1" "$2"
 }
 
+# Installs conda-forge's package $2 into target/ unless the program $1 is present.
+install_conda_package() {
+  local folder=$PWD/target/${2%%=*}
+  PATH=$PATH:$folder/bin
+  if ! command -v "$1" >/dev/null; then
+    require micromamba "it, or put $1 on the PATH (conda-forge has it as $2)"
+    echo "installing $2"
+    rm -rf "$folder"
+    micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge "$2"
+  fi
+  require "$1" "$2"
+}
+
 # Debian's Go and Node are too old, so they are only named.
 install_languages() {
   require python3 "Python 3.11 with its module venv"
@@ -48,6 +61,7 @@ install_tools() {
   require mvn "a JDK 17 and Maven 3.8.1, or newer ones"
   case $1 in
     upgrade) install_package git git ;;
+    tier) install_conda_package weed "seaweedfs=$(sed -n 's|.*<seaweedfs.version>\([^<]*\)<.*|\1|p' pom.xml)" ;;
     clients)
       install_languages
       install_package pg_ctlcluster postgresql

@@ -23,6 +23,7 @@ import (
 	sdktrace "go.opentelemetry.io/otel/sdk/trace"
 
 	"taffrail.io/api/taffrail"
+	pb "taffrail.io/api/taffrail/v1"
 )
 
 type object = map[string]any
@@ -81,7 +82,7 @@ type command struct {
 	PauseMs, HandlerMs, RejoinTimeoutMs        millis
 	TimeoutMs                                  millis
 	Given, Callbacks, Overlapping, CommitAtEnd bool
-	Traceparent                                string
+	Traceparent, Worker                        string
 	Concurrency                                *int
 	Batch, Poll                                *lists
 	StartAt                                    map[int32]int64
@@ -122,6 +123,7 @@ type place struct {
 var (
 	background                = context.Background()
 	clients, members, writers sync.Map
+	workers                   sync.Map
 	logged                    = &logBook{lines: []string{}}
 	setUpTracer               = sync.OnceFunc(func() { otel.SetTracerProvider(sdktrace.NewTracerProvider()) })
 	printing                  sync.Mutex
@@ -178,6 +180,9 @@ func failure(err error) object {
 }
 
 func carryOut(client *taffrail.Client, c command) (object, error) {
+	if c.Worker != "" {
+		return controlWorker(client, c)
+	}
 	limited, cancel := context.WithTimeout(background, cmp.Or(c.TimeoutMs.duration(), time.Hour))
 	defer cancel()
 	switch c.Op {
@@ -528,6 +533,56 @@ func (m *member) handle(ctx context.Context, r *taffrail.Record) error {
 		m.finished.Store(r.Partition, r)
 	}
 	m.report("done", reported(r))
+	return nil
+}
+
+type worker struct {
+	life      context.Context
+	stop      context.CancelFunc
+	released  chan struct{}
+	postponed sync.Map
+}
+
+func controlWorker(client *taffrail.Client, c command) (object, error) {
+	life, stop := context.WithCancel(background)
+	found, _ := workers.LoadOrStore(c.Worker, &worker{life: life, stop: stop, released: make(chan struct{})})
+	switch w := found.(*worker); c.Op {
+	case "work":
+		err := client.Work(w.life, c.Topic, func(_ context.Context, task *taffrail.Task) error { return w.handle(client, c.Worker, task) }, *c.Concurrency)
+		if !errors.Is(err, context.Canceled) && taffrail.Reason(err) != "CLIENT_CLOSED" {
+			return nil, err
+		}
+	case "stopWork":
+		w.stop()
+	case "releaseWork":
+		close(w.released)
+	case "createQueue":
+		created := client.CreateQueue(background, c.Topic, &pb.QueueSettings{Topic: c.Topic, MaxAttempts: 3, BackoffMs: 20}, taffrail.Earliest())
+		queue, described := client.DescribeQueue(background, c.Topic)
+		return object{"unread": queue.GetUnreadCount()}, errors.Join(created, described)
+	}
+	return object{}, nil
+}
+
+func (w *worker) handle(client *taffrail.Client, name string, task *taffrail.Task) error {
+	value := string(task.Record.Value)
+	emit(object{"event": "ran", "member": name, "value": value, "attempt": task.Attempt, "timeMs": time.Now().UnixMilli()})
+	switch kind, _, _ := strings.Cut(value, "-"); {
+	case kind == "poison", kind == "flaky" && task.Attempt == 1:
+		return errors.New("no way")
+	case kind == "reject":
+		return taffrail.Reject(errors.New("never"))
+	case kind == "later":
+		if _, again := w.postponed.LoadOrStore(value, nil); !again {
+			return taffrail.RetryLater(20 * time.Millisecond)
+		}
+	case kind == "deadly":
+		os.Exit(1)
+	case kind == "close":
+		return client.Close(background)
+	case kind == "hold":
+		<-w.released
+	}
 	return nil
 }
 

@@ -4,11 +4,12 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, RetryLater, TaffrailError } from "taffrail";
+import { connect, Reject, RetryLater, TaffrailError } from "taffrail";
 
 const clients = new Map();
 const members = new Map();
 const writers = new Map();
+const workers = new Map();
 const logged = [];
 const commands = createInterface({ input: process.stdin });
 let telemetry;
@@ -244,6 +245,16 @@ const operations = {
   resources: () => ({
     open: process.getActiveResourcesInfo().filter((kind) => /TCP|Timeout|Immediate/.test(kind)),
   }),
+  work: (client, { topic, worker, concurrency }) =>
+    client.work(topic, (task) => handleTask(client, worker, task), concurrency, {
+      signal: workerOf(worker).stop.signal,
+    }),
+  stopWork: (_, { worker }) => workerOf(worker).stop.abort(),
+  releaseWork: (_, { worker }) => workerOf(worker).release(),
+  async createQueue(client, { topic }) {
+    await client.createQueue(topic, topic, { maxAttempts: 3, backoffMs: 20 });
+    return { unread: Number((await client.describeQueue(topic)).unreadCount) };
+  },
   async createAndDescribe(client, { topic }) {
     await client.createTopic(topic, { partitions: 2, config: { "retention.ms": "3600000" } });
     await client.createTopic(topic, { existOk: true });
@@ -263,6 +274,31 @@ const operations = {
     await client.deleteTopic(topic);
   },
 };
+
+function workerOf(name) {
+  if (!workers.has(name)) {
+    const worker = { stop: new AbortController(), postponed: new Set() };
+    worker.released = new Promise((resolve) => (worker.release = resolve));
+    workers.set(name, worker);
+  }
+  return workers.get(name);
+}
+
+async function handleTask(client, name, { record, attempt }) {
+  const { postponed, released } = workerOf(name);
+  const value = String(record.value);
+  emit({ event: "ran", member: name, value, attempt, timeMs: Date.now() });
+  const [kind] = value.split("-");
+  if (kind === "poison" || (kind === "flaky" && attempt === 1)) throw new Error("no way");
+  if (kind === "reject") throw new Reject("never");
+  if (kind === "later" && !postponed.has(value)) {
+    postponed.add(value);
+    throw new RetryLater(20);
+  }
+  if (kind === "deadly") await new Promise(() => process.stdout.write("", () => process.exit(1)));
+  if (kind === "close") await client.close();
+  if (kind === "hold") await released;
+}
 
 async function reply(command) {
   try {

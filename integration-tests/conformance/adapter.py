@@ -13,6 +13,7 @@ import time
 from pathlib import Path
 
 import adapter_members
+import adapter_workers
 from adapter_common import IS_ASYNC, HandlerError, at_once, done, emit, in_transaction, sleep
 
 import taffrail
@@ -180,6 +181,8 @@ async def administer(client, op, name):
 
 async def carry_out(command):
     op, topic, client = command["op"], command.get("topic"), clients.get(command.get("client"))
+    if "worker" in command:
+        return await adapter_workers.carry_out(client, command)
     if adapter_members.takes(command):
         return await adapter_members.carry_out(client, command)
     match op:

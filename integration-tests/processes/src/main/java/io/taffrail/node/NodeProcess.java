@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -48,6 +49,7 @@ public final class NodeProcess implements AutoCloseable {
     private List<String> java;
     private final List<String> sets;
     private final HttpClient http = HttpClient.newHttpClient();
+    private Map<String, String> environment = Map.of();
     private Process process;
     private int lives;
     private HostPort api = new HostPort("127.0.0.1", 0);
@@ -110,6 +112,11 @@ public final class NodeProcess implements AutoCloseable {
         java = List.copyOf(command);
     }
 
+    /** Sets the additional environment variables of the next start. */
+    public void environment(Map<String, String> variables) {
+        environment = Map.copyOf(variables);
+    }
+
     /** Starts the node with the same data and ports as before, and waits until it is ready. */
     public void start() throws IOException {
         launch();
@@ -119,11 +126,14 @@ public final class NodeProcess implements AutoCloseable {
     /** Starts the node without waiting until it is ready. */
     public void launch() throws IOException {
         keepEarlierLog();
-        process =
+        ProcessBuilder builder =
                 new ProcessBuilder(command())
                         .redirectErrorStream(true)
-                        .redirectOutput(log.toFile())
-                        .start();
+                        .redirectOutput(log.toFile());
+        // A node must not use the developer's keys or profile for a bucket.
+        builder.environment().keySet().removeIf(name -> name.startsWith("AWS_"));
+        builder.environment().putAll(environment);
+        process = builder.start();
         LIVING.add(process);
     }
 

@@ -50,6 +50,8 @@ class ArchitectureTest {
                     .definedBy("io.taffrail.model..")
                     .layer("store")
                     .definedBy("io.taffrail.logstore..")
+                    .layer("tier")
+                    .definedBy("io.taffrail.tier..")
                     .layer("api")
                     .definedBy("io.taffrail.api..")
                     .layer("controller")
@@ -73,16 +75,19 @@ class ArchitectureTest {
                     .mayNotAccessAnyLayer()
                     .whereLayer("store")
                     .mayOnlyAccessLayers("model")
+                    .whereLayer("tier")
+                    .mayOnlyAccessLayers("model", "store", "api")
                     .whereLayer("api")
                     .mayOnlyAccessLayers("model")
                     .whereLayer("controller")
                     .mayOnlyAccessLayers("model", "api")
                     .whereLayer("broker")
-                    .mayOnlyAccessLayers("model", "store", "api", "controller")
+                    .mayOnlyAccessLayers("model", "store", "tier", "api", "controller")
                     .whereLayer("client")
                     .mayOnlyAccessLayers("model", "api")
                     .whereLayer("cli")
-                    .mayOnlyAccessLayers("model", "store", "client", "broker", "console", "gateway")
+                    .mayOnlyAccessLayers(
+                            "model", "store", "tier", "client", "broker", "console", "gateway")
                     .whereLayer("gateway")
                     .mayOnlyAccessLayers("model", "api")
                     .whereLayer("console")
@@ -281,6 +286,16 @@ class ArchitectureTest {
                     .because("its generated messages are not a stable API");
 
     @ArchTest
+    static final ArchRule ONLY_THE_S3_STORE_IMPORTS_THE_AWS_SDK =
+            noClasses()
+                    .that()
+                    .haveNameNotMatching("io\\.taffrail\\.tier\\.store\\.S3.*")
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAPackage("software.amazon..")
+                    .because("a node without a bucket must not load it");
+
+    @ArchTest
     static final ArchRule KAFKAS_GROUPS_ARE_PURE =
             classes()
                     .that()
@@ -309,6 +324,7 @@ class ArchitectureTest {
                             "io.taffrail.controller.decide..",
                             "io.taffrail.controller.placement..",
                             "io.taffrail.broker.group..",
+                            "io.taffrail.broker.task..",
                             "io.taffrail.broker.partition..")
                     .and()
                     .areNotAssignableTo(Clock.class)

@@ -82,7 +82,7 @@ class CiScriptsTest {
     @Test
     void theRunHasVerifyAndEverySuiteThatVerifyLeavesOut() throws IOException {
         assertThat(run(".ci/run", "passes OneIT").requireDone())
-                .contains("3 s  OneIT", "14 passed, 0 failed");
+                .contains("3 s  OneIT", "16 passed, 0 failed");
         assertThat(calls().get(0)).endsWith(" verify");
         List<String> suites =
                 calls().stream()

@@ -12,6 +12,7 @@ import java.io.InputStream;
 import java.io.PrintStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 
 /** Runs {@code taffrail} commands inside this process, which saves starting a JVM for each. */
@@ -62,9 +63,15 @@ final class Operator {
             return exitCode.isDone();
         }
 
-        /** Waits until the command ends, and returns its exit code. */
+        /**
+         * Waits until the command ends, and returns its exit code. A test's timeout ends the wait.
+         */
         int exitCode() {
-            return exitCode.join();
+            try {
+                return exitCode.get();
+            } catch (InterruptedException | ExecutionException e) {
+                throw new AssertionError("the command has not ended: " + out() + err(), e);
+            }
         }
 
         /** Waits until the command ends. Fails with its output if the exit code is not 0. */

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.api.v1.Writer;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.cluster.tier.TierClient;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
@@ -174,6 +178,36 @@ class ReleasedBuildIT {
                 String[] member = {"consume", "t", "--group", "g", "--max-records", "2"};
                 assertThat(released.run(api, member).out()).contains("0\n1\n");
                 assertThat(released.run(api, member).out()).contains("2\n3\n");
+            }
+        }
+    }
+
+    @Test
+    void itsClientReadsFromTheStoreIntoTheLocalTail(@TempDir Path other) throws Exception {
+        String lines =
+                IntStream.range(0, 5_000).mapToObj(n -> n + "\n").collect(Collectors.joining());
+        String input = Files.writeString(other.resolve("input"), lines).toString();
+        try (NodeProcess present = NodeProcess.start(other, "disk.reserve.bytes=0");
+                TaffrailClient client = TaffrailClient.connect(present.api().toString());
+                TierClient tiers = new TierClient(present.api())) {
+            HostPort api = present.api();
+            TaffrailClient.await(
+                    client.admin()
+                            .createTopic(
+                                    NewTopic.named("t")
+                                            .withConfig("remote.storage.enable", "true")
+                                            .withConfig("segment.bytes", "1024")
+                                            .withConfig("local.retention.bytes", "1")));
+            assertThat(released.run(api, "produce", "t", input).exitCode()).isZero();
+            assertThat(released.run(api, "produce", "t", input).exitCode()).isZero();
+            assertThat(tiers.awaitRemote(PartitionRef.of("t", 0), 5_000).getLocalStartOffset())
+                    .isLessThan(10_000);
+
+            assertThat(released.run(api, "consume", "t", "--until-end").out())
+                    .contains(lines + lines);
+            if (release.hasGroupsAndRules()) {
+                String[] member = {"consume", "t", "--group", "g", "--max-records", "10000"};
+                assertThat(released.run(api, member).out()).contains(lines + lines);
             }
         }
     }

@@ -95,6 +95,20 @@ final class Adapter implements AutoCloseable {
         return Files.readString(errors);
     }
 
+    boolean isAlive() {
+        return process.isAlive();
+    }
+
+    /** Sends a signal, such as STOP, unless the process has ended. */
+    void signal(String name) throws IOException, InterruptedException {
+        new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start().waitFor();
+    }
+
+    /** Returns what the process has written to stderr. */
+    String errors() throws IOException {
+        return Files.readString(errors);
+    }
+
     /** Kills the process. */
     @Override
     public void close() {

@@ -19,6 +19,7 @@ final class Client {
     private final String name;
     private final String topic;
     private final List<Member> members = new CopyOnWriteArrayList<>();
+    private int workers;
     private boolean closed;
 
     Client(Adapter adapter, String name, String topic) {
@@ -85,6 +86,16 @@ final class Client {
         Member member = new Member(this, id, adapter.events(id), start("consume", arguments));
         members.add(member);
         return member;
+    }
+
+    /** Starts a worker of the run's queue. */
+    Worker work(int concurrency) {
+        String id = name + "-worker-" + workers++;
+        return new Worker(
+                this,
+                id,
+                adapter.events(id),
+                start("work", "worker", id, "concurrency", concurrency));
     }
 
     List<Member> members() {

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +51,7 @@ class ConformanceIT {
                     ConsumerCases.class,
                     HandlerCases.class,
                     SinkCases.class,
+                    QueueCases.class,
                     TransactionCases.class,
                     ClusterCases.class);
 
@@ -188,6 +190,27 @@ class ConformanceIT {
             AssertionError all = new AssertionError(script.getName() + " fails: " + failures);
             failures.values().forEach(all::addSuppressed);
             throw all;
+        }
+    }
+
+    @Test
+    void workersOfAllLanguagesFinishTheirJobsThroughFaults() throws Exception {
+        runJobs(5_000, 6);
+    }
+
+    @Tag("soak")
+    @Timeout(1_800)
+    @Test
+    void workersOfAllLanguagesFinishManyJobsThroughManyFaults() throws Exception {
+        runJobs(100_000, 50);
+    }
+
+    private static void runJobs(int jobs, int faults) throws Exception {
+        try (QueueUnderFaults scenario =
+                new QueueUnderFaults(stage, ADAPTERS.keySet(), "jobs-" + jobs)) {
+            scenario.run(jobs, faults);
+        } finally {
+            stage.clear();
         }
     }
 

@@ -49,6 +49,7 @@ final class JavaAdapter {
     private final Map<String, JavaMember> members = new ConcurrentHashMap<>();
     private final Map<String, TransactionalProducer> writers = new ConcurrentHashMap<>();
 
+    private final Map<String, JavaWorker> workers = new ConcurrentHashMap<>();
     private final JavaLog log = new JavaLog();
 
     private JavaAdapter() {}
@@ -106,6 +107,11 @@ final class JavaAdapter {
         Optional<Duration> timeout =
                 Optional.ofNullable(command.get("timeoutMs"))
                         .map(ms -> Duration.ofMillis(ms.asLong()));
+        if (command.has("worker")) {
+            return workers.computeIfAbsent(
+                            command.get("worker").asText(), name -> new JavaWorker(name, REPLIES))
+                    .carryOut(connected.client(), command);
+        }
         switch (command.get("op").asText()) {
             case "connect" -> clients.put(command.get("client").asText(), connect(command));
             case "close" ->

@@ -20,6 +20,7 @@ import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.DescribeGroupResponse;
+import io.taffrail.api.v1.DescribeQueueRequest;
 import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.DescribeWritersRequest;
 import io.taffrail.api.v1.ElectLeadersRequest;
@@ -29,6 +30,8 @@ import io.taffrail.api.v1.GroupState;
 import io.taffrail.api.v1.ListTopicsRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.NewRecord;
+import io.taffrail.api.v1.QueueDescription;
+import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
@@ -71,6 +74,36 @@ final class Judge {
     private GroupServiceGrpc.GroupServiceBlockingStub groups() {
         return GroupServiceGrpc.newBlockingStub(channel.get())
                 .withDeadlineAfter(60, TimeUnit.SECONDS);
+    }
+
+    QueueServiceGrpc.QueueServiceBlockingStub queues() {
+        return QueueServiceGrpc.newBlockingStub(channel.get())
+                .withDeadlineAfter(30, TimeUnit.SECONDS);
+    }
+
+    QueueDescription queue(String name) {
+        return queues().describeQueue(DescribeQueueRequest.newBuilder().setQueue(name).build())
+                .getQueue();
+    }
+
+    /** Waits until all records of a queue are done or dead. */
+    void awaitFinished(String name) throws Exception {
+        Deadline.await("queue " + name + " is finished", () -> isFinished(name));
+    }
+
+    boolean isFinished(String name) {
+        try {
+            QueueDescription queue = queue(name);
+            return queue.hasUnreadCount()
+                    && queue.getUnreadCount()
+                                    + queue.getWaitingCount()
+                                    + queue.getDelayedCount()
+                                    + queue.getHeldCount()
+                                    + queue.getDyingCount()
+                            == 0;
+        } catch (StatusRuntimeException e) {
+            return false; // a node is starting
+        }
     }
 
     private TransactionServiceGrpc.TransactionServiceBlockingStub transactions() {

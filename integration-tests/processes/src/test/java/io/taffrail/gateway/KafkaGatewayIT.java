@@ -369,11 +369,9 @@ class KafkaGatewayIT {
     @Test
     void aSettingThatPromisesSomethingIsRefused() {
         Map.of(
-                        "local.retention.ms",
-                        "1000",
                         "message.timestamp.before.max.ms",
                         "1000",
-                        "remote.storage.enable",
+                        "errors.deadletterqueue.group.enable",
                         "true")
                 .forEach(
                         (name, value) ->

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -104,6 +105,12 @@ public final class Taffrail {
         return start(arguments).await();
     }
 
+    /** Runs a command with further environment variables, and waits until it ends. */
+    public Outcome runWith(Map<String, String> variables, String... arguments)
+            throws IOException, InterruptedException {
+        return start(JavaCommand.shortLived(), variables, arguments).await();
+    }
+
     /**
      * Runs a command in this process, to its end. This saves the start of a JVM. It does not
      * capture what libraries print to the streams of the process.
@@ -128,16 +135,20 @@ public final class Taffrail {
 
     /** Starts a command without waiting for its end. */
     public Running start(String... arguments) throws IOException {
-        return start(JavaCommand.shortLived(), arguments);
+        return start(JavaCommand.shortLived(), Map.of(), arguments);
     }
 
     /** Starts a command in a JVM that ends when a heap of this size is full. */
     public Running startWithin(String heap, String... arguments) throws IOException {
         return start(
-                JavaCommand.shortLived("-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError"), arguments);
+                JavaCommand.shortLived("-Xmx" + heap, "-XX:+ExitOnOutOfMemoryError"),
+                Map.of(),
+                arguments);
     }
 
-    private Running start(List<String> jvmOptions, String... arguments) throws IOException {
+    private Running start(
+            List<String> jvmOptions, Map<String, String> variables, String... arguments)
+            throws IOException {
         List<String> command = new ArrayList<>();
         if (CAN_SET_SIGNALS) {
             command.addAll(AS_IN_A_TERMINAL);
@@ -155,6 +166,7 @@ public final class Taffrail {
         builder.environment().keySet().removeIf(name -> name.startsWith("TAFFRAIL_"));
         builder.environment().put("TAFFRAIL_BOOTSTRAP", bootstrap.toString());
         builder.environment().put("TAFFRAIL_JAVA_OPTS", optionsOfNodes());
+        builder.environment().putAll(variables);
         return new Running(builder.start(), out, err);
     }
 

@@ -9,6 +9,7 @@ import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.MetadataServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.QueueServiceGrpc;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -18,7 +19,10 @@ final class Methods {
 
     /** Returns the methods for clients. */
     static List<MethodDescriptor<?, ?>> forClients() {
-        return of(LogServiceGrpc.getServiceDescriptor(), AdminServiceGrpc.getServiceDescriptor());
+        return of(
+                LogServiceGrpc.getServiceDescriptor(),
+                QueueServiceGrpc.getServiceDescriptor(),
+                AdminServiceGrpc.getServiceDescriptor());
     }
 
     /** Returns the methods for other nodes, which are served at the same port. */

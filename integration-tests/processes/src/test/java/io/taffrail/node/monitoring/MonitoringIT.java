@@ -13,6 +13,9 @@ import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.Position;
+import io.taffrail.api.v1.PutQueueRequest;
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.QueueSettings;
 import io.taffrail.gateway.Wire;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
@@ -73,6 +76,15 @@ class MonitoringIT {
             var stored = channel.log().append(to("monitored"));
             assertThat(stored.getPlacesCount()).isEqualTo(1);
             commit(channel);
+            var unused =
+                    QueueServiceGrpc.newBlockingStub(channel.channel())
+                            .putQueue(
+                                    PutQueueRequest.newBuilder()
+                                            .setQueue("monitored-jobs")
+                                            .setSettings(
+                                                    QueueSettings.newBuilder()
+                                                            .setTopic("monitored"))
+                                            .build());
             assertThatThrownBy(() -> channel.log().append(to("not-monitored")))
                     .hasMessageContaining("not-monitored");
         }
@@ -83,6 +95,9 @@ class MonitoringIT {
         Deadline.await(
                 "the lag of a group is listed", // the first request starts to collect it
                 () -> node.get("/metrics").body().contains("taffrail_group_lag_records{"));
+        Deadline.await(
+                "a queue is listed",
+                () -> node.get("/metrics").body().contains("taffrail_queue_retention_used_ratio{"));
         live = MetricsPage.parse(node.get("/metrics").body());
     }
 

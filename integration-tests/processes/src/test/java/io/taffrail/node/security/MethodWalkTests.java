@@ -226,6 +226,9 @@ abstract class MethodWalkTests {
             Object value =
                     switch (field.getName()) {
                         case "topic", "topics", "group_id" -> name;
+                        case "queue" ->
+                                field.getType() == FieldDescriptor.Type.STRING ? name : null;
+
                         case "validate_only" -> true;
                         case "partitions" ->
                                 type.getName().equals("DeleteGroupOffsetsRequest")
@@ -241,6 +244,7 @@ abstract class MethodWalkTests {
                                 "positions",
                                 "targets",
                                 "partition",
+                                "settings",
                                 "writer" ->
                                 field.getType() == FieldDescriptor.Type.MESSAGE
                                         ? request(field.getMessageType(), name)

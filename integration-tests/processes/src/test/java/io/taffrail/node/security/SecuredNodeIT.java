@@ -78,6 +78,13 @@ class SecuredNodeIT {
     }
 
     @Nested
+    class Queues extends QueueTests {
+        Queues() {
+            super(SecuredNodeIT.node);
+        }
+    }
+
+    @Nested
     class Quotas extends QuotaTests {
         Quotas() {
             super(SecuredNodeIT.node);

@@ -1,0 +1,392 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.gateway;
+
+import static io.taffrail.client.TaffrailClient.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Taffrail;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Gateway, console and command line with topics whose records are only in the store. */
+@Timeout(180)
+@Tag("processes")
+class TieredToolsIT {
+    @TempDir private static Path folder;
+    private static Path store;
+    private static NodeProcess node;
+    private static Taffrail taffrail;
+    private static GatewayProcess gateway;
+
+    @BeforeAll
+    static void start() throws Exception {
+        store = folder.resolve("store");
+        node = startNode("old", store);
+        taffrail = new Taffrail(folder, node.api());
+        gateway = GatewayProcess.start(taffrail);
+        try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
+            List<String> topics = List.of("orders", "unread", "unread-too");
+            for (String topic : topics) {
+                gateway.clients()
+                        .createTopic(
+                                topic,
+                                1,
+                                Map.of(
+                                        "remote.storage.enable",
+                                        "true",
+                                        "local.retention.ms",
+                                        "1",
+                                        "segment.ms",
+                                        "200"));
+                run(0, "produce " + topic + " --message first --message second");
+            }
+            for (String topic : topics) {
+                Deadline.await(
+                        "only the store has " + topic,
+                        Duration.ofSeconds(30),
+                        () ->
+                                await(client.admin().describeTopic(topic, true))
+                                        .partitions()
+                                        .get(0)
+                                        .tier()
+                                        .filter(tier -> tier.localStartOffset() == 2)
+                                        .isPresent());
+            }
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        if (gateway != null) {
+            gateway.close();
+        }
+        node.close();
+    }
+
+    private static NodeProcess startNode(String name, Path location) throws IOException {
+        return NodeProcess.start(
+                Files.createDirectory(folder.resolve(name)),
+                "tier.store=" + location,
+                "retention.interval.ms=100");
+    }
+
+    /** Runs a command, and returns its stdout and stderr. */
+    private static String run(int exitCode, String command, Path... paths) throws IOException {
+        return run(taffrail, exitCode, command, paths);
+    }
+
+    private static String run(Taffrail at, int exitCode, String command, Path... paths)
+            throws IOException {
+        Taffrail.Outcome outcome =
+                at.runHere(
+                        Stream.concat(
+                                        Stream.of(command.split(" ", -1)),
+                                        Stream.of(paths).map(Path::toString))
+                                .toArray(String[]::new));
+        String text = outcome.out() + outcome.err();
+        assertThat(outcome.exitCode()).as(text).isEqualTo(exitCode);
+        return text;
+    }
+
+    private static List<Path> below(Path directory) throws IOException {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            return paths.toList();
+        }
+    }
+
+    private static Path copyOfStore(String name) throws IOException {
+        Path copy = folder.resolve(name);
+        for (Path path : below(store)) {
+            Files.copy(path, copy.resolve(store.relativize(path)));
+        }
+        return copy;
+    }
+
+    @Test
+    void commandsShowTheTier() throws IOException {
+        assertThat(run(0, "topic describe orders")).containsPattern("UPLOAD LAG\n +0 +2 +2 +[1-9]");
+        assertThat(run(0, "topic list --sizes")).contains("REMOTE BYTES", "UPLOAD LAG");
+        assertThat(run(0, "tier list", store)).containsPattern("orders +[0-9a-f-]{36} +1 +2 ");
+        assertThat(run(0, "tier list -o json", store)).contains("\"records\":\"2\"");
+    }
+
+    @Test
+    void applyWarnsOnlyOfWhatDeletes() throws IOException {
+        Path file = folder.resolve("topics.yaml");
+        Files.writeString(file, "topics: {orders: {config: {retention.bytes: 1}}}");
+        assertThat(run(0, "apply --dry-run", file)).contains("2 of its 2 records");
+        Files.writeString(file, "topics: {orders: {config: {local.retention.bytes: 1}}}");
+        assertThat(run(0, "apply --dry-run", file)).doesNotContain("deletes");
+
+        Files.writeString(
+                file,
+                "topics: {empty: {config: {remote.storage.enable: true, local.retention.ms: 2h, local.retention.bytes: 1GiB}}}");
+        run(0, "apply", file);
+        assertThat(run(0, "apply", file)).contains("nothing to change");
+        assertThat(run(1, "topic alter orders --config remote.storage.enable=false"))
+                .contains("deletes its objects", "cannot be turned off");
+    }
+
+    @Test
+    void verifyFailsUnlessAllIsIntact() throws IOException {
+        Path copy = copyOfStore("damaged");
+        assertThat(run(0, "tier verify --topic orders", copy)).contains("intact objects 1");
+        assertThat(run(1, "tier verify --topic absent", copy)).contains("nothing was checked");
+        assertThat(run(1, "tier verify", folder.resolve("absent"))).contains("no such directory");
+        assertThat(run(2, "tier list s3://key:secret@bucket")).doesNotContain("secret@");
+
+        for (Path path : below(copy)) {
+            if (Files.isRegularFile(path) && copy.relativize(path).toString().contains("/data/")) {
+                byte[] bytes = Files.readAllBytes(path);
+                bytes[20] ^= 1;
+                Files.write(path, bytes);
+            }
+        }
+        assertThat(run(1, "tier verify", copy))
+                .contains("topic orders, partition 0, offsets 0 to 1: ");
+        assertThat(run(1, "tier verify -o json", copy)).contains("\"endOffset\":\"2\"");
+
+        for (Path path : below(copy)) {
+            if (Files.isRegularFile(path)
+                    && copy.relativize(path).toString().contains("/manifests/")) {
+                Files.delete(path);
+            }
+        }
+        assertThat(run(1, "tier verify", copy)).contains("objects but no manifest");
+    }
+
+    @Test
+    void anotherClusterRestoresATopic() throws IOException {
+        Path copy = copyOfStore("backup");
+        try (NodeProcess other = startNode("new", copy)) {
+            Taffrail there = new Taffrail(folder, other.api());
+            assertThat(run(there, 1, "topic restore absent"))
+                    .contains("tier list")
+                    .doesNotContain("topic create");
+            assertThat(run(there, 0, "topic restore orders --dry-run")).contains("would restore");
+            assertThat(run(there, 0, "topic restore orders --config retention.ms=30d"))
+                    .contains("offsets 2", "--take-over", "Groups and permissions");
+            assertThat(run(there, 1, "topic restore orders")).doesNotContain("--if-not-exists");
+            assertThat(run(there, 0, "topic restore orders --take-over"))
+                    .contains("has taken over");
+            assertThat(run(0, "tier list", copy)).contains("continues ");
+        }
+    }
+
+    @Test
+    void neitherARestoreNorALaterTakeOverDropsRecordsInSilence() throws Exception {
+        Path shared = folder.resolve("shared");
+        try (NodeProcess second = startNode("second", shared)) {
+            Taffrail there = new Taffrail(folder, second.api());
+            try (NodeProcess first = startNode("first", shared)) {
+                Taffrail here = new Taffrail(folder, first.api());
+                for (String topic : List.of("grown", "halved")) {
+                    run(
+                            here,
+                            0,
+                            "topic create "
+                                    + topic
+                                    + " --partitions 2 --config remote.storage.enable=true --config segment.ms=200");
+                    run(here, 0, "produce " + topic + " --partition 1 --message early");
+                    awaitUploads(shared, topic, 1);
+                }
+                run(there, 0, "topic restore grown");
+                run(there, 0, "topic restore grown --take-over --dry-run");
+                run(here, 0, "produce grown --partition 1 --message late --message later");
+                awaitUploads(shared, "grown", 3);
+            }
+            assertThat(run(there, 1, "topic restore grown --take-over"))
+                    .contains("the offsets 1 to 2 of partition 1", "--accept-loss");
+            run(there, 0, "topic restore grown --take-over --accept-loss");
+
+            Matcher tier = Pattern.compile("halved +(\\S+)").matcher(run(0, "tier list", shared));
+            assertThat(tier.find()).isTrue();
+            for (Path path : below(shared.resolve(tier.group(1) + "/manifests/1"))) {
+                if (Files.isRegularFile(path)) {
+                    Files.delete(path);
+                }
+            }
+            assertThat(run(there, 1, "topic restore halved"))
+                    .contains("partition 1 cannot be restored whole", "manifest is missing");
+            assertThat(run(there, 0, "topic restore halved --accept-loss"))
+                    .contains("begin empty, because the store has no manifest of them: 1\n");
+            assertThat(run(there, 1, "topic restore halved --take-over"))
+                    .contains("objects of partition 1 whose manifest is missing");
+        }
+    }
+
+    @Test
+    void aClusterThatComesBackNeitherUploadsToNorDeletesATierThatWasTakenOver() throws Exception {
+        Path shared = folder.resolve("contested");
+        try (NodeProcess former = startNode("former", shared);
+                NodeProcess heir = startNode("heir", shared)) {
+            Taffrail here = new Taffrail(folder, former.api());
+            Taffrail there = new Taffrail(folder, heir.api());
+            for (String topic : List.of("taken", "witness")) {
+                run(
+                        here,
+                        0,
+                        "topic create "
+                                + topic
+                                + " --partitions 2 --config remote.storage.enable=true --config segment.ms=200");
+                run(here, 0, "produce " + topic + " --partition 1 --message early");
+                awaitUploads(shared, topic, 1);
+            }
+            run(there, 0, "topic restore taken --take-over");
+
+            run(here, 0, "produce taken --partition 1 --message late");
+            Deadline.await(
+                    "health names the topic",
+                    () ->
+                            here.runHere("cluster", "health")
+                                    .out()
+                                    .contains("has taken over the topic 'taken'"));
+            assertThat(run(here, 0, "topic describe taken"))
+                    .describedAs("local start and uploaded end")
+                    .containsPattern("\n +1 +0 +1 +[1-9]");
+
+            run(here, 0, "topic delete taken");
+            run(here, 0, "topic delete witness");
+            Deadline.await(
+                    "the other topic's objects are gone",
+                    () -> !run(0, "tier list", shared).contains("witness"));
+            assertThat(run(there, 0, "consume taken --from earliest --until-end"))
+                    .contains("early");
+        }
+    }
+
+    @Test
+    void aTopicThatIsRestoredAgainIsNotComparedWithTheLogsOfTheDeletedOne() throws Exception {
+        try (NodeProcess other = startNode("twice", copyOfStore("rehearsed"))) {
+            Taffrail there = new Taffrail(folder, other.api());
+            run(there, 0, "topic restore orders");
+            run(there, 0, "produce orders --message third");
+            other.terminate();
+            other.start();
+
+            there = new Taffrail(folder, other.api());
+            run(there, 0, "topic delete orders");
+            run(there, 0, "topic restore orders --take-over");
+            assertThat(run(there, 0, "consume orders --from earliest --until-end"))
+                    .contains("second")
+                    .doesNotContain("third");
+            assertThat(other.log()).doesNotContain("LOST");
+            run(there, 0, "cluster health");
+        }
+    }
+
+    private static void awaitUploads(Path location, String topic, int records) throws Exception {
+        Pattern row = Pattern.compile(topic + " +\\S+ +2 +" + records + " ");
+        Deadline.await(
+                topic + " is uploaded", () -> row.matcher(run(0, "tier list", location)).find());
+    }
+
+    @Test
+    void aKafkaConsumerWaitsForTheStore() throws Exception {
+        try (var reader = gateway.clients().reader("unread", "auto.offset.reset", "none")) {
+            reader.assignment().forEach(partition -> reader.seek(partition, 0));
+            Path away = Files.move(store, folder.resolve("away"));
+            try {
+                Deadline.await(
+                        "the read fails",
+                        Duration.ofSeconds(20),
+                        () -> {
+                            assertThat(reader.poll(KafkaClients.POLL)).isEmpty();
+                            return gateway.log().contains("cannot be read");
+                        });
+            } finally {
+                Files.move(away, store);
+            }
+            assertThat(KafkaClients.read(reader, 2))
+                    .map(ConsumerRecord::value)
+                    .containsExactly("first", "second");
+        }
+    }
+
+    @Test
+    void kafkasClientsMustConfirmTheEndOfTiering() throws Exception {
+        ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, "orders");
+        var off =
+                new AlterConfigOp(
+                        new ConfigEntry("remote.storage.enable", null),
+                        AlterConfigOp.OpType.DELETE);
+        try (var admin = gateway.clients().admin()) {
+            assertThat(
+                            admin.describeConfigs(List.of(topic))
+                                    .all()
+                                    .get()
+                                    .get(topic)
+                                    .get("remote.storage.enable")
+                                    .value())
+                    .isEqualTo("true");
+            assertThatThrownBy(
+                            () ->
+                                    admin.incrementalAlterConfigs(Map.of(topic, List.of(off)))
+                                            .all()
+                                            .get())
+                    .hasMessageContaining("remote.log.delete.on.disable=true");
+        }
+    }
+
+    @Test
+    void theConsoleReadsTheStoreAndReportsItsFailure() throws Exception {
+        try (Taffrail.Running console = taffrail.start("console", "--listen", "127.0.0.1:0")) {
+            Matcher address = Pattern.compile("console on (\\S+?)/?\\. Press").matcher("");
+            Deadline.await(
+                    "the console serves",
+                    () -> address.reset(Files.readString(console.err())).find());
+            String url = address.group(1);
+            assertThat(get(url + "/topics")).contains("Remote size", "Upload lag");
+            assertThat(get(url + "/topic?topic=orders")).contains("Local start", "Remote size");
+            assertThat(get(url + "/topic/settings?topic=orders"))
+                    .contains("set.remote.storage.enable", "set.local.retention.ms");
+            for (String from : List.of("newest", "oldest", "time&time=2020-01-01T00:00:00")) {
+                assertThat(get(url + "/records/events?topic=orders&from=" + from))
+                        .contains("second", "2 of 2 records");
+            }
+            assertThat(get(url + "/records/download?topic=orders")).hasLineCount(2);
+
+            Path away = Files.move(store, folder.resolve("away"));
+            try {
+                assertThat(get(url + "/records/events?topic=unread-too"))
+                        .contains("failure", "from the object store")
+                        .doesNotContain("No record");
+            } finally {
+                Files.move(away, store);
+            }
+        }
+    }
+
+    private static String get(String url) throws Exception {
+        return HttpClient.newBuilder()
+                .version(HttpClient.Version.HTTP_1_1)
+                .build()
+                .send(HttpRequest.newBuilder(URI.create(url)).build(), BodyHandlers.ofString())
+                .body();
+    }
+}

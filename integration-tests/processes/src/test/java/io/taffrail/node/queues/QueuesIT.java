@@ -1,0 +1,535 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.queues;
+
+import static io.taffrail.client.TaffrailClient.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
+import io.taffrail.api.RecordBatchTranslator;
+import io.taffrail.api.v1.Header;
+import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.ProduceOpen;
+import io.taffrail.api.v1.ProduceRequest;
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.RefusedOutcome;
+import io.taffrail.api.v1.SettleRequest;
+import io.taffrail.api.v1.SettleResponse;
+import io.taffrail.api.v1.Task;
+import io.taffrail.api.v1.TaskRejection;
+import io.taffrail.api.v1.WorkRequest;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerSettings;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.model.batch.Compression;
+import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.SharedNode;
+import io.taffrail.node.StubTransactions;
+import io.taffrail.node.Taffrail;
+import io.taffrail.node.load.NodeChannel;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * QueueService and the commands for queues, on a real node. Each test has a topic and a queue with
+ * its own name.
+ */
+@Tag("processes")
+@ExtendWith(SharedNode.class)
+class QueuesIT {
+    @TempDir private Path folder;
+    private NodeProcess process;
+    private NodeChannel node;
+    private TaffrailClient client;
+    private String name;
+
+    @BeforeEach
+    void createTopic(NodeProcess shared, TestInfo test) {
+        process = shared;
+        node = NodeChannel.to(shared);
+        client = TaffrailClient.connect(shared.api().toString());
+        name = test.getTestMethod().orElseThrow().getName();
+        node.createTopic(name, 1);
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+        node.close();
+    }
+
+    private Taffrail.Outcome queue(String command, String... more) throws IOException {
+        return new Taffrail(folder, process.api())
+                .runHere(
+                        Stream.concat(Stream.of("queue", command, name), Stream.of(more))
+                                .toArray(String[]::new));
+    }
+
+    private void create(String... options) throws IOException {
+        queue(
+                        "create",
+                        Stream.concat(Stream.of("--topic", name), Stream.of(options))
+                                .toArray(String[]::new))
+                .requireDone();
+    }
+
+    private void send(String... values) {
+        send(
+                ProducerSettings.defaults(),
+                Stream.of(values)
+                        .map(value -> ProducerRecord.of(name, value.substring(0, 1), value)));
+    }
+
+    private void send(ProducerSettings settings, Stream<ProducerRecord> records) {
+        try (Producer producer = client.newProducer(settings)) {
+            records.forEach(record -> await(producer.send(record)));
+        }
+    }
+
+    private WorkCall work(int maxTasks) {
+        return WorkCall.start(
+                node.channel(), WorkRequest.newBuilder().setQueue(name).setMaxTasks(maxTasks));
+    }
+
+    @CanIgnoreReturnValue
+    private SettleResponse settle(SettleRequest.Builder request) {
+        return QueueServiceGrpc.newBlockingStub(node.channel())
+                .settle(request.setQueue(name).build());
+    }
+
+    @CanIgnoreReturnValue
+    private SettleResponse done(Task task) {
+        return settle(SettleRequest.newBuilder().addDone(task.getId()));
+    }
+
+    private void reject(Task task) {
+        settle(
+                SettleRequest.newBuilder()
+                        .addReject(TaskRejection.newBuilder().setId(task.getId()).setError("no")));
+    }
+
+    private QueueDescription described() {
+        return await(client.admin().describeQueue(name));
+    }
+
+    private static String text(Task task) {
+        return task.getRecord().getValue().toStringUtf8() + "#" + task.getAttempt();
+    }
+
+    private List<Map<String, String>> deadLetters(int count) throws Exception {
+        Deadline.await(count + " dead letters", () -> described().deadTotal() == count);
+        return node
+                .log()
+                .read(
+                        ReadRequest.newBuilder()
+                                .setTopic(name + ".dead")
+                                .setMaxBytes(3 << 20)
+                                .build())
+                .getRecordsList()
+                .stream()
+                .map(
+                        record ->
+                                record.getHeadersList().stream()
+                                        .collect(
+                                                Collectors.toMap(
+                                                        Header::getKey,
+                                                        header ->
+                                                                header.getValue().toStringUtf8())))
+                .toList();
+    }
+
+    @Test
+    void anotherWorkerGetsTheTaskOfOneThatHasGone() throws Exception {
+        create("--ordered");
+        send("a1", "a2", "b1");
+        Task first;
+        try (WorkCall gone = work(1)) {
+            first = gone.next();
+        }
+        try (WorkCall worker = work(5)) {
+            List<Task> tasks = List.of(worker.next(), worker.next());
+            assertThat(tasks).extracting(QueuesIT::text).containsExactlyInAnyOrder("a1#2", "b1#1");
+            assertThat(done(first).getRefusedList())
+                    .extracting(RefusedOutcome::getId)
+                    .containsExactly(first.getId());
+            assertThat(described())
+                    .returns(2, QueueDescription::held)
+                    .returns(1, QueueDescription::waiting);
+            assertThat(queue("delete").err()).contains("has workers");
+
+            tasks.forEach(this::done);
+            Task last = worker.next();
+            assertThat(text(last)).isEqualTo("a2#1");
+            settle(SettleRequest.newBuilder().addDone(last.getId()).setStop(worker.resume()));
+            assertThat(worker.awaitEnd()).isEqualTo("OK");
+        }
+    }
+
+    @Test
+    void aNewStreamGetsWhatTheFormerOneHasLost() throws Exception {
+        create();
+        send("a");
+        try (WorkCall former = work(2)) {
+            var unused = former.next();
+            String resume = former.resume();
+            send("b");
+            Task lost = former.next();
+            try (WorkCall next =
+                    WorkCall.start(
+                            node.channel(),
+                            WorkRequest.newBuilder()
+                                    .setQueue(name)
+                                    .setMaxTasks(2)
+                                    .setResume(resume))) {
+                assertThat(next.next()).isEqualTo(lost);
+            }
+        }
+    }
+
+    @Test
+    void aTaskThatTakesTooLongIsLostAndDies() throws Exception {
+        create("--timeout", "1s", "--max-attempts", "1");
+        send("slow");
+        try (WorkCall worker = work(1)) {
+            assertThat(worker.next().getId()).isEqualTo(worker.nextLost());
+            assertThat(deadLetters(1).get(0))
+                    .containsEntry("taffrail-origin-topic", name)
+                    .containsEntry("taffrail-origin-offset", "0")
+                    .containsEntry("taffrail-origin-group", name)
+                    .containsEntry("taffrail-attempts", "1")
+                    .hasEntrySatisfying(
+                            "taffrail-error", error -> assertThat(error).contains("timeout"));
+        }
+    }
+
+    @Test
+    void aRedriveRepeatsEachDeadLetterOnce() throws Exception {
+        create();
+        send("a", "b");
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            reject(worker.next());
+            assertThat(deadLetters(2)).hasSize(2);
+            assertThat(queue("redrive", "--dry-run").err()).contains(": 2");
+            assertThat(queue("redrive", "-o", "json").out()).contains("\"deadLetterCount\":\"2\"");
+
+            done(worker.next());
+            Task again = worker.next();
+            assertThat(again)
+                    .returns(name + ".dead", Task::getTopic)
+                    .returns("b#1", QueuesIT::text);
+            reject(again);
+            assertThat(deadLetters(3).get(2))
+                    .containsEntry("taffrail-origin-topic", name)
+                    .containsEntry("taffrail-origin-offset", "1");
+            assertThat(described())
+                    .returns(OptionalLong.of(1), QueueDescription::deadLetters)
+                    .returns(OptionalLong.of(0), QueueDescription::unread)
+                    .returns(0, QueueDescription::held);
+        }
+    }
+
+    @Test
+    void aRecordWaitsForItsTimeAndOneWithAWrongTimeDies() throws Exception {
+        create();
+        long dueMs = System.currentTimeMillis() + 1_500;
+        send(
+                ProducerSettings.defaults(),
+                Stream.of("" + dueMs, "soon", dueMs + "000", "0")
+                        .map(
+                                time ->
+                                        ProducerRecord.of(name, time)
+                                                .withHeader(
+                                                        "taffrail-deliver-at",
+                                                        time.getBytes(UTF_8))));
+        try (WorkCall worker = work(5)) {
+            assertThat(Stream.of(worker.next(), worker.next()).map(QueuesIT::text))
+                    .containsExactlyInAnyOrder("0#1", dueMs + "#1");
+            assertThat(System.currentTimeMillis()).isGreaterThanOrEqualTo(dueMs);
+            assertThat(deadLetters(2))
+                    .extracting(headers -> headers.get("taffrail-error"))
+                    .satisfiesExactly(
+                            error -> assertThat(error).contains("decimal"),
+                            error -> assertThat(error).contains("retention.ms"));
+        }
+    }
+
+    @Test
+    void aRecordThatFitsOnlyCompressedFailsItsAttemptAndIsStoredAsADeadLetter() throws Exception {
+        create("--max-attempts", "1");
+        var batch =
+                new RecordBatchBuilder(Compression.ZSTD)
+                        .append(0, null, new byte[2_000_000], List.of())
+                        .build();
+        ProduceRequest request =
+                ProduceRequest.newBuilder()
+                        .setOpen(ProduceOpen.newBuilder().setTopic(name))
+                        .addBatches(RecordBatchTranslator.toProto(batch))
+                        .build();
+        ClientCalls.blockingServerStreamingCall(
+                        node.channel(),
+                        LogServiceGrpc.getProduceMethod(),
+                        CallOptions.DEFAULT,
+                        request)
+                .forEachRemaining(response -> {});
+        send("small");
+        try (WorkCall worker =
+                WorkCall.start(
+                        node.channel(),
+                        WorkRequest.newBuilder().setQueue(name).setMaxMessageBytes(1 << 20))) {
+            assertThat(text(worker.next())).isEqualTo("small#1");
+            assertThat(deadLetters(1).get(0).get("taffrail-error"))
+                    .contains("the worker accepts only");
+        }
+    }
+
+    @Test
+    void aLimitAndDeletedRecordsShowInHealthAndMetrics() throws Exception {
+        create("--max-open", "2");
+        send("a", "b", "c", "d");
+        try (WorkCall worker = work(5)) {
+            List<Task> held = List.of(worker.next(), worker.next());
+            assertThat(queue("describe").out()).contains("raise max_open");
+            assertThat(new Taffrail(folder, process.api()).runHere("cluster", "health").out())
+                    .contains("queue " + name + " is held up");
+            assertThat(process.metric("taffrail_queue_held_up{queue=\"" + name + "\"}")).isOne();
+            assertThat(
+                            process.metric(
+                                    "taffrail_queue_tasks{queue=\""
+                                            + name
+                                            + "\",state=\"unread\"}"))
+                    .isEqualTo(2);
+
+            new Taffrail(folder, process.api())
+                    .runHere("topic", "trim", name, "--before", "3")
+                    .requireDone();
+            assertThat(described().expiredTotal()).isOne();
+            held.forEach(this::done);
+            assertThat(text(worker.next())).isEqualTo("d#1");
+            assertThat(process.metric("taffrail_queue_expired_total{queue=\"" + name + "\"}"))
+                    .isOne();
+        }
+    }
+
+    @Test
+    void theAgeOfARecordCountsFromItsAppendAsRetentionDoes() throws Exception {
+        create();
+        send(
+                ProducerSettings.defaults(),
+                Stream.of(ProducerRecord.of(name, "copied").withTimestampMs(1)));
+        assertThat(described().oldestAge().orElseThrow()).isLessThan(Duration.ofHours(1));
+    }
+
+    @Test
+    void recordsBehindAnOpenTransactionAreUnread() throws Exception {
+        StubTransactions topic = new StubTransactions(node.channel(), name);
+        String queue = name + "-queue"; // the writer's group has the topic's name
+        await(client.admin().createQueue(queue, QueueSettings.of(name), StartFrom.earliest()));
+        Writer open = topic.begin("open");
+        send("a", "b");
+        TimeUnit.MILLISECONDS.sleep(20); // so that they have an age
+
+        QueueDescription described = await(client.admin().describeQueue(queue));
+        assertThat(described.unread()).hasValue(3);
+        assertThat(described.oldestAge().orElseThrow()).isPositive();
+        topic.abort(open);
+    }
+
+    @Test
+    void changesOfTheTopicThatLoseRecordsAreShown() throws Exception {
+        create("--delay", "1h");
+        send("a", "b");
+        await(client.admin().alterTopicConfig(name, Map.of("retention.ms", "600000"), Set.of()));
+        Deadline.await(
+                "the retention is known",
+                () -> described().problem().contains("raise its retention.ms"));
+
+        await(client.admin().deleteTopic(name));
+        Deadline.await("both records have expired", () -> described().expiredTotal() == 2);
+    }
+
+    @Test
+    void aRedriveTakesARepairedRecordAndAResetEndsIt() throws Exception {
+        create();
+        assertThat(
+                        new Taffrail(folder, process.api())
+                                .runHere(
+                                        "queue",
+                                        "create",
+                                        name + "2",
+                                        "--topic",
+                                        name,
+                                        "--dead-topic",
+                                        name + ".dead")
+                                .err())
+                .contains("dead topic of another queue");
+        send(ProducerSettings.defaults(), Stream.of(ProducerRecord.of(name + ".dead", "repaired")));
+        queue("redrive").requireDone();
+        queue("reset", "--to", "latest").requireDone();
+        assertThat(described())
+                .returns(OptionalLong.of(0), QueueDescription::unread)
+                .returns(OptionalLong.of(1), QueueDescription::deadLetters);
+
+        queue("redrive").requireDone();
+        client.work(name, task -> client.close(), 1);
+        queue("delete").requireDone(); // although the worker's lease has not ended
+    }
+
+    @Test
+    void deadLettersWaitForTheirDeletedTopic() throws Exception {
+        create();
+        send("a");
+        await(client.admin().deleteTopic(name + ".dead"));
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            Deadline.await(
+                    "the problem is known",
+                    () -> described().problem().contains(".dead does not exist"));
+            queue("alter").requireDone();
+            assertThat(deadLetters(1)).hasSize(1);
+            assertThat(described().problem()).isEmpty();
+        }
+    }
+
+    @Test
+    void aResetDropsOrRepeatsTasks() throws Exception {
+        send("old");
+        create("--from", "latest");
+        send("a", "b");
+        try (WorkCall worker = work(1)) {
+            Task held = worker.next();
+            assertThat(text(held)).isEqualTo("a#1");
+            assertThat(queue("reset", "--to", "earliest", "-o", "json").out())
+                    .contains("\"droppedCount\":1");
+            assertThat(worker.nextLost()).isEqualTo(held.getId());
+            assertThat(done(held).getRefusedCount()).isOne();
+            assertThat(text(worker.next())).isEqualTo("old#1");
+        }
+    }
+
+    @Test
+    void queuesAndGroupsRefuseEachOthersNames() throws Exception {
+        create();
+        Taffrail taffrail = new Taffrail(folder, process.api());
+        taffrail.runHere("group", "reset", name + "2", "--topic", name, "--to", "earliest")
+                .requireDone();
+
+        assertThat(
+                        taffrail.runHere("group", "reset", name, "--topic", name, "--to", "latest")
+                                .err())
+                .contains("is a work queue");
+        assertThat(taffrail.runHere("group", "describe", name).err()).contains("is a work queue");
+        assertThat(taffrail.runHere("consume", name, "--group", name).err())
+                .contains("is a work queue");
+        assertThat(taffrail.runHere("queue", "create", name + "2", "--topic", name).err())
+                .contains("a consumer group has the name");
+    }
+
+    @Test
+    void wrongRequestsAreRefused() throws Exception {
+        assertThat(queue("describe").err()).contains("does not exist");
+        assertThat(queue("create", "--topic", "no-such-topic").err()).contains("create it first");
+        assertThat(queue("create", "--topic", name, "--delay", "8d").err())
+                .contains("retention.ms");
+        assertThat(queue("create", "--topic", name, "--delay", "5").err()).contains("with a unit");
+        assertThat(queue("create", "--topic", name, "--dead-topic", name).err())
+                .contains("must differ");
+        queue("create", "--topic", name, "--dry-run").requireDone();
+        assertThat(await(client.admin().listTopics(name, false))).hasSize(1);
+        create();
+        create();
+        assertThat(queue("create", "--topic", name, "--ordered").err())
+                .contains("exists with other settings");
+        assertThat(queue("alter", "--max-attempts", "unlimited").out())
+                .containsPattern("maxAttempts +unlimited")
+                .containsPattern("backoff +1 second");
+
+        send("a");
+        String own = name;
+        try (WorkCall worker = work(1)) {
+            Task task = worker.next();
+            name = own + "-other";
+            queue("create", "--topic", own).requireDone();
+            assertThatThrownBy(() -> done(task))
+                    .hasMessageContaining("is not the id of a task of queue " + name);
+        }
+        queue("delete").requireDone();
+        await(client.admin().alterTopicConfig(own, Map.of("cleanup.policy", "compact"), Set.of()));
+        assertThat(queue("create", "--topic", own).err()).contains("is compacted");
+        try (WorkCall worker = work(1)) {
+            assertThat(worker.awaitEnd()).isEqualTo("UNKNOWN_GROUP");
+        }
+    }
+
+    @Test
+    void applyCreatesAndChangesAQueueWithItsTopic() throws Exception {
+        Taffrail taffrail = new Taffrail(folder, process.api());
+        Path file = folder.resolve("cluster.yaml");
+        String yaml = "topics: {applied: {}}\nqueues: {applied: {topic: applied, %s}}\n";
+
+        assertThat(
+                        taffrail.runHere(
+                                        "apply",
+                                        Files.writeString(
+                                                        file,
+                                                        yaml.formatted("ordered: true, delay: 5m"))
+                                                .toString())
+                                .requireDone()
+                                .out())
+                .contains("create queue applied: topic applied, ordered, delay 5 minutes");
+        assertThat(taffrail.runHere("apply", file.toString()).err()).contains("nothing to change");
+        assertThat(
+                        taffrail.runHere(
+                                        "apply",
+                                        Files.writeString(file, yaml.formatted("maxAttempts: 3"))
+                                                .toString())
+                                .out())
+                .isEqualTo("change queue applied: maxAttempts 10 -> 3\n");
+        assertThat(
+                        taffrail.runHere(
+                                        "apply",
+                                        Files.writeString(file, yaml.formatted("ordered: false"))
+                                                .toString())
+                                .err())
+                .contains("line 2", "cannot change");
+        String later =
+                "topics: {applied: {config: {retention.ms: %s}}}\nqueues: {applied: {topic: applied, delay: 40d, backoff: 1h}}\n";
+        assertThat(
+                        taffrail.runHere(
+                                        "apply",
+                                        Files.writeString(file, later.formatted("30d")).toString())
+                                .err())
+                .contains("line 2", "shorter than retention.ms");
+        taffrail.runHere("apply", Files.writeString(file, later.formatted("60d")).toString())
+                .requireDone();
+        assertThat(taffrail.runHere("queue", "list").out())
+                .containsPattern("applied +applied +0 +0");
+    }
+}
