@@ -8,11 +8,13 @@
 #   bench.sh failover [options]    how long writes stand still when nodes fail; --help lists the options
 #   bench.sh compare [options]     Taffrail and Kafka in turn; --help lists the options
 #   bench.sh clients [options]     the Python, Go and Node packages beside Kafka's clients; --help lists the options
+#   bench.sh queues [PART...]      work queues beside Kafka's share groups and NATS JetStream; --help lists the parts
 #   bench.sh security [FLOOD...]   what TLS and permissions cost; a client beside floods
 #   bench.sh console               the console: a killed node, and lists of 10,000 partitions and 1,000 groups
+#   bench.sh tier [PART...]        tiered storage on SeaweedFS; --help lists the parts and options
 #   bench.sh jmh [pattern] [...]   JMH's own command line; -h lists the options
 #
-# MVN_ARGS (such as -o) go to Maven, JAVA_ARGS to the measured JVM.
+# MVN_ARGS (such as -o) go to Maven, JAVA_ARGS to the measured JVM, NODE_ARGS to the nodes of "tier".
 set -euo pipefail
 
 here=$(CDPATH= cd -P -- "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -43,6 +45,15 @@ kafka_jars() {
     echo "$folder"
 }
 
+# Prints the path of NATS's server. Builds it the first time, which needs Go.
+nats_server() {
+    local version folder
+    version=$(sed -n 's/.*<nats-server.version>\([^<]*\)<.*/\1/p' "$root/pom.xml")
+    folder=$module/target/nats-$version
+    [[ -x $folder/nats-server ]] || GOBIN=$folder go install "github.com/nats-io/nats-server/v2@v$version" >&2 || return
+    echo "$folder/nats-server"
+}
+
 # Installs the programs of benchmarks/clients, with the packages of this tree and Kafka's clients.
 install_clients() {
     mkdir -p "$1"
@@ -64,12 +75,22 @@ class_path() {
     echo "${jars[0]}:$(cat "$class_path_file")"
 }
 
+java_version() {
+    "$java" -XshowSettings:properties -version 2>&1 | sed -n 's/.*java.specification.version = //p'
+}
+
+# Prints the options that bin/taffrail gives to the JVM of a node.
+node_options() {
+    local java_options
+    # shellcheck source=/dev/null
+    . "$root/bin/java-options.sh"
+    find_java_options server "$(java_version)"
+    echo "$java_options"
+}
+
 jvm_args() {
-    local version
-    version=$("$java" -XshowSettings:properties -version 2>&1 \
-        | sed -n 's/.*java.specification.version = //p')
     # zstd-jni and snappy-java load native code: since JDK 24 that prints a warning unless allowed.
-    if ((version >= 22)); then
+    if (($(java_version) >= 22)); then
         echo --enable-native-access=ALL-UNNAMED
     fi
 }
@@ -78,7 +99,7 @@ command=${1:-}
 if (($# > 0)); then
     shift
 fi
-if [[ $command == store || $command == failover || $command == security || $command == console || $command == jmh ]] && [[ ! -f $class_path_file ]]; then
+if [[ $command == store || $command == failover || $command == security || $command == console || $command == tier || $command == jmh ]] && [[ ! -f $class_path_file ]]; then
     build
 fi
 case $command in
@@ -105,19 +126,31 @@ case $command in
         exec "$java" -Xmx1g $(jvm_args) ${JAVA_ARGS:-} \
             -cp "$(class_path)" io.taffrail.benchmark.console.ConsoleBenchmark
         ;;
-    compare | clients)
+    tier)
+        # `.ci/run tier` installs weed there.
+        export PATH=$PATH:$root/target/seaweedfs/bin AWS_EC2_METADATA_DISABLED=true
+        # shellcheck disable=SC2046,SC2086
+        exec "$java" -Xms2g -Xmx2g -XX:+UseParallelGC $(jvm_args) -Dhttp.maxConnections=64 ${JAVA_ARGS:-} \
+            -Dtier.node.options="$(node_options) ${NODE_ARGS:-}" \
+            -cp "$(class_path)" io.taffrail.benchmark.tier.TierBenchmark "$@"
+        ;;
+    compare | clients | queues)
         [[ -f $class_path_file && -z $(find "$root"/{*,*/*}/src/main -newer "$class_path_file" -print -quit) ]] || build
         "$root/bin/taffrail-train" # also builds what the launcher lacks, before any time is measured
         kafka=$(kafka_jars)
-        main=Compare
+        main=Compare nats=
         if [[ $command == clients ]]; then
             rm -rf "$module/target/clients/node_modules" # npm would keep an older copy of the package
             install_clients "$module/target/clients"
             main=ClientSpeed
+        elif [[ $command == queues ]]; then
+            nats=$(nats_server)
+            main=QueueSpeed
         fi
         # shellcheck disable=SC2046,SC2086
         exec "$java" -Xmx1g $(jvm_args) -Dcompare.launcher="$root/bin/taffrail" -Dcompare.kafka="$kafka" ${JAVA_ARGS:-} \
-            -Dclients.programs="$module/target/clients" -cp "$(class_path)" "io.taffrail.benchmark.compare.$main" "$@"
+            -Dcompare.nats="$nats" -Dclients.programs="$module/target/clients" \
+            -cp "$(class_path)" "io.taffrail.benchmark.compare.$main" "$@"
         ;;
     jmh)
         # shellcheck disable=SC2046,SC2086

@@ -11,7 +11,7 @@
   </parent>
   <artifactId>benchmarks</artifactId>
   <name>Taffrail: benchmarks</name>
-  <description>Benchmarks of the store, of failover, of security and of the console, and the comparison with Kafka. Run them with ../bench.sh.</description>
+  <description>Benchmarks of the store, of failover, of security, of tiered storage and of the console, and the comparisons with Kafka and NATS. Run them with ../bench.sh.</description>
 
   <dependencies>
     <dependency>
@@ -26,6 +26,10 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.nats</groupId>
+      <artifactId>jnats</artifactId>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -228,6 +228,13 @@ final class Bench implements AutoCloseable {
         nodes.get(node).destroyForcibly();
     }
 
+    /** Starts a node that was killed. */
+    void restart(int node) throws Exception {
+        servers.remove(nodes.get(node).onExit().join());
+        nodes.set(node, startServer(commands.get(node)));
+        await("the node listens", () -> listens(addresses.get(node).api()));
+    }
+
     /** Returns what brokers and client have used so far. */
     Usage usage() {
         return new Usage(

@@ -17,12 +17,12 @@ final class WarmRounds {
     private static final double WARM_JIT_PERCENT = 7;
 
     /** Priority of the compilers during the warm-up. Otherwise the load leaves them little time. */
-    private static final int WARMING_NICE = -8;
+    static final int WARMING_NICE = -8;
 
     /**
      * Priority after that. They compile rarely used methods for minutes, and get only idle time.
      */
-    private static final int MEASURING_NICE = 19;
+    static final int MEASURING_NICE = 19;
 
     /** Factor by which a round may need more page cache than the one before. */
     private static final double TOUCH_MARGIN = 1.5;

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.benchmark.compare;
+
+import com.google.common.io.MoreFiles;
+import io.taffrail.benchmark.Report;
+import io.taffrail.benchmark.Samples;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.ToDoubleFunction;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/**
+ * Benchmark of work queues. Run it with {@code integration-tests/bench.sh queues}. {@code
+ * docs/benchmarks.md} describes the method. It keeps the nodes' folders only after a failure.
+ */
+@Command(
+        name = "bench.sh queues",
+        mixinStandardHelpOptions = true,
+        showDefaultValues = true,
+        description = "Measures work queues beside Kafka's share groups and NATS JetStream.")
+public final class QueueSpeed implements Callable<Integer> {
+    private enum Part {
+        RATE,
+        LATENCY,
+        STUCK,
+        BUSY,
+        WORKER_KILL,
+        COORDINATOR_KILL
+    }
+
+    @Spec private CommandSpec spec;
+
+    @Parameters(paramLabel = "PART", description = "Run these parts, of ${COMPLETION-CANDIDATES}.")
+    private List<Part> parts = List.of(Part.values());
+
+    @Option(names = "--rounds", description = "Measure this often.")
+    private int rounds = 3;
+
+    @Option(names = "--warm-up", description = "Run this many rounds of RATE first.")
+    private int warmUp = 3;
+
+    @Option(names = "--alone", description = "Start no peers.")
+    private boolean alone;
+
+    private Report report;
+    private TaffrailQueues taffrail;
+    private final List<QueueProduct> products = new ArrayList<>();
+
+    public static void main(String[] args) {
+        Locale.setDefault(Locale.ROOT);
+        Jvm.prepare();
+        System.exit(
+                new CommandLine(new QueueSpeed())
+                        .setCaseInsensitiveEnumValuesAllowed(true)
+                        .execute(args));
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        report = new Report(spec.commandLine().getOut());
+        Path folder = Files.createTempDirectory("queues");
+        try {
+            taffrail = TaffrailQueues.start(folder.resolve("taffrail"));
+            products.add(taffrail);
+            if (!alone && (parts.contains(Part.RATE) || parts.contains(Part.LATENCY))) {
+                products.add(ShareGroups.start(folder.resolve("kafka")));
+                products.add(JetStreams.start(folder.resolve("nats")));
+            }
+            warmUp();
+            for (Part part : parts) {
+                run(part);
+            }
+        } finally {
+            products.forEach(QueueProduct::close);
+        }
+        MoreFiles.deleteRecursively(folder);
+        return CommandLine.ExitCode.OK;
+    }
+
+    /** Lets the JIT compilers of all nodes and of this process work first, and afterwards last. */
+    private void warmUp() throws Exception {
+        List<ProcessHandle> all = new ArrayList<>(List.of(ProcessHandle.current()));
+        products.forEach(product -> all.addAll(product.servers()));
+        Threads compilers = Threads.of(all).compilers();
+        boolean mayRenice = compilers.renice(WarmRounds.WARMING_NICE);
+        inTurns(warmUp, true, QueueLoads::drain);
+        if (parts.contains(Part.LATENCY)) {
+            for (QueueProduct product : products) {
+                QueueProduct.Queue queue = product.create(false);
+                QueueLoads.warmUpSingleTasks(queue);
+                queue.delete();
+            }
+        }
+        if (mayRenice) {
+            compilers.renice(WarmRounds.MEASURING_NICE);
+        }
+    }
+
+    private void run(Part part) throws Exception {
+        if (part != Part.RATE && part != Part.LATENCY) {
+            stopPeers();
+        }
+        QueueTroubles troubles = new QueueTroubles(taffrail);
+        switch (part) {
+            case RATE -> compareRates();
+            case LATENCY -> compareLatencies();
+            case STUCK ->
+                    report.atLeast(
+                            "rate beside stuck tasks / usual rate",
+                            repeat(() -> troubles.rateBesideStuckTasks() / usualRate()),
+                            0.8,
+                            0.95);
+            case BUSY -> report.atLeast("busy workers, %", repeat(troubles::busyPercent), 90, 97);
+            case WORKER_KILL ->
+                    report.atMost(
+                            "task of a killed worker runs again, s",
+                            repeat(troubles::secondsAfterWorkerKill),
+                            3,
+                            2);
+            case COORDINATOR_KILL ->
+                    report.atMost(
+                            "pause after a killed coordinator, s",
+                            repeat(troubles::secondsAfterCoordinatorKill),
+                            5,
+                            2.5);
+        }
+    }
+
+    private void stopPeers() {
+        List<QueueProduct> peers = products.subList(1, products.size());
+        peers.forEach(QueueProduct::close);
+        peers.clear();
+    }
+
+    private double usualRate() throws Exception {
+        return inTurns(1, true, QueueLoads::drain).get(taffrail).get(0).tasksPerSecond();
+    }
+
+    private void compareRates() throws Exception {
+        var results = inTurns(rounds, true, QueueLoads::drain);
+        print(
+                "CPU s of the nodes per million tasks",
+                results,
+                QueueLoads.Rate::cpuSecondsPerMillion);
+        List<Samples> rates = print("tasks/s", results, QueueLoads.Rate::tasksPerSecond);
+        rates.stream()
+                .skip(1)
+                .max(Comparator.comparingDouble(Samples::median))
+                .ifPresent(
+                        best ->
+                                report.atLeast(
+                                        "top rate / better peer",
+                                        rates.get(0).ratioTo(best),
+                                        0.7,
+                                        1.5));
+    }
+
+    private void compareLatencies() throws Exception {
+        var results = inTurns(rounds, false, (product, queue) -> QueueLoads.latencyMs(queue));
+        List<Samples> times = print("p99 to the handler, ms", results, Double::doubleValue);
+        times.stream()
+                .skip(1)
+                .min(Comparator.comparingDouble(Samples::median))
+                .ifPresent(
+                        best ->
+                                report.atMost(
+                                        "p99 / better peer", times.get(0).ratioTo(best), 3, 1.5));
+    }
+
+    private <T> List<Samples> print(
+            String figure, Map<QueueProduct, List<T>> results, ToDoubleFunction<T> value) {
+        List<Samples> all = new ArrayList<>();
+        results.forEach(
+                (product, ofRounds) -> {
+                    List<Double> values = ofRounds.stream().map(value::applyAsDouble).toList();
+                    report.row(product.title() + ": " + figure, values);
+                    all.add(new Samples(values));
+                });
+        return all;
+    }
+
+    private interface Measurement<T> {
+        T of(QueueProduct product, QueueProduct.Queue queue) throws Exception;
+    }
+
+    /** Measures a new queue of each product in each round. */
+    private <T> Map<QueueProduct, List<T>> inTurns(
+            int count, boolean isBulk, Measurement<T> measurement) throws Exception {
+        Map<QueueProduct, List<T>> results = new LinkedHashMap<>();
+        for (int round = 0; round < count; round++) {
+            for (QueueProduct product : products) {
+                QueueProduct.Queue queue = product.create(isBulk);
+                results.computeIfAbsent(product, first -> new ArrayList<>())
+                        .add(measurement.of(product, queue));
+                queue.delete();
+                QueueLoads.writeBack();
+            }
+        }
+        return results;
+    }
+
+    private Samples repeat(Callable<Double> measurement) throws Exception {
+        List<Double> values = new ArrayList<>();
+        while (values.size() < rounds) {
+            values.add(measurement.call());
+        }
+        return new Samples(values);
+    }
+}

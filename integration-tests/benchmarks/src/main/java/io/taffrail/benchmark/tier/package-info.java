@@ -1,0 +1,3 @@
+// SPDX-License-Identifier: Apache-2.0
+/** Benchmark of tiered storage, with real nodes and SeaweedFS. */
+package io.taffrail.benchmark.tier;
