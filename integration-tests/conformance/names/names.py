@@ -36,7 +36,8 @@ def function_lines(name: str, function: Callable[..., object]) -> Iterator[str]:
 
 
 def class_lines(name: str, cls: type) -> Iterator[str]:
-    if issubclass(cls, tuple | Exception):  # programs get all other objects from the package
+    # Programs get all other objects from the package. A built-in constructor has no signature.
+    if issubclass(cls, tuple | Exception) and cls.__init__ is not Exception.__init__:
         yield from function_lines(name, cls)
     for base in cls.__mro__[:-1]:
         if base is not cls and base.__module__ in ("builtins", cls.__module__):
