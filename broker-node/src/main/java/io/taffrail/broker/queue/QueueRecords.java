@@ -113,7 +113,9 @@ final class QueueRecords {
                 StoredCursor.newBuilder()
                         .setGenerationEpoch(cursor.generation().epoch())
                         .setGenerationNumber(cursor.generation().number())
-                        .setPosition(GroupTranslator.toProto(cursor.position()));
+                        .setPosition(GroupTranslator.toProto(cursor.position()))
+                        .setCompactedBelow(cursor.seen().compactedBelow());
+        cursor.seen().endOffset().ifPresent(stored::setEndOffset);
         cursor.limit().ifPresent(stored::setLimit);
         return stored.build();
     }
@@ -202,7 +204,12 @@ final class QueueRecords {
         return new QueueRecord.Cursor(
                 new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
                 GroupTranslator.toModel(stored.getPosition()),
-                stored.hasLimit() ? OptionalLong.of(stored.getLimit()) : OptionalLong.empty());
+                stored.hasLimit() ? OptionalLong.of(stored.getLimit()) : OptionalLong.empty(),
+                new QueueRecord.Seen(
+                        stored.hasEndOffset()
+                                ? OptionalLong.of(stored.getEndOffset())
+                                : OptionalLong.empty(),
+                        stored.getCompactedBelow()));
     }
 
     private static QueueRecord.Page page(StoredPage stored) {

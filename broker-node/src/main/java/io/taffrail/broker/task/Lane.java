@@ -3,6 +3,7 @@ package io.taffrail.broker.task;
 
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.task.QueueRecord.Cursor;
+import io.taffrail.broker.task.QueueRecord.Seen;
 import io.taffrail.model.LogPosition;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -34,12 +35,6 @@ final class Lane {
 
     /** Tasks whose records are needed for a dead letter, or to send them again. */
     final NavigableSet<Task> needed = new TreeSet<>(BY_OFFSET);
-
-    /** End of the partition, as its leader last reported it to this coordinator. */
-    OptionalLong endOffset = OptionalLong.empty();
-
-    /** Offset below which compaction may have removed records. */
-    long compactedBelow;
 
     private Cursor cursor;
     private Optional<Cursor> stored;
@@ -78,8 +73,20 @@ final class Lane {
         return Math.max(0, Math.min(end, limit()) - offset());
     }
 
+    boolean mayHaveUnread() {
+        return unreadBelow(seen().endOffset().orElse(Long.MAX_VALUE)) > 0;
+    }
+
+    Seen seen() {
+        return cursor.seen();
+    }
+
+    void see(Seen seen) {
+        cursor = new Cursor(cursor.generation(), cursor.position(), cursor.limit(), seen);
+    }
+
     void advance(LogPosition position) {
-        cursor = new Cursor(cursor.generation(), position, cursor.limit());
+        cursor = new Cursor(cursor.generation(), position, cursor.limit(), seen());
     }
 
     void raiseLimit(long offset) {
@@ -87,7 +94,8 @@ final class Lane {
                 new Cursor(
                         cursor.generation(),
                         cursor.position(),
-                        OptionalLong.of(Math.max(limit(), offset)));
+                        OptionalLong.of(Math.max(limit(), offset)),
+                        seen());
     }
 
     /** Moves the cursor anywhere. No task may be open from there on. */
@@ -98,7 +106,8 @@ final class Lane {
                         position,
                         isOfDeadTopic()
                                 ? OptionalLong.of(Math.min(limit(), position.offset()))
-                                : cursor.limit());
+                                : cursor.limit(),
+                        seen());
         if (rewound.filter(
                         earlier ->
                                 earlier.generation().equals(generation)

@@ -33,7 +33,31 @@ public sealed interface QueueRecord {
      * @param generation grant of the last reset, or of the start (Q13)
      * @param limit for the dead topic, the offset up to which it is read (Q11)
      */
-    record Cursor(Grant generation, LogPosition position, OptionalLong limit) {}
+    record Cursor(Grant generation, LogPosition position, OptionalLong limit, Seen seen) {}
+
+    /**
+     * Facts about a partition that are needed to count lost records, and cannot be asked for later
+     * (Q12).
+     *
+     * @param endOffset end that its leader last reported
+     * @param compactedBelow offset below which compaction may have removed records
+     */
+    record Seen(OptionalLong endOffset, long compactedBelow) {
+        static final Seen NOTHING = new Seen(OptionalLong.empty(), 0);
+
+        Seen withEnd(long offset) {
+            return new Seen(OptionalLong.of(offset), compactedBelow);
+        }
+
+        Seen withPolicy(boolean isCompacted) {
+            if (isCompacted) {
+                return new Seen(endOffset, Long.MAX_VALUE);
+            }
+            return compactedBelow == Long.MAX_VALUE
+                    ? new Seen(endOffset, endOffset.orElse(Long.MAX_VALUE))
+                    : this;
+        }
+    }
 
     /** Open tasks. They count only in the cursor's generation, and below its position. */
     record Page(Grant generation, List<StoredTask> tasks) {}

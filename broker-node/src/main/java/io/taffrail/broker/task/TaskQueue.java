@@ -4,6 +4,7 @@ package io.taffrail.broker.task;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.task.QueueRecord.Cursor;
+import io.taffrail.broker.task.QueueRecord.Seen;
 import io.taffrail.broker.task.StoredTask.State;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -86,7 +87,7 @@ public final class TaskQueue {
     }
 
     void start(PartitionId partition, LogPosition position, OptionalLong limit) {
-        add(new Lane(partition, new Cursor(grants.next(), position, limit), false));
+        add(new Lane(partition, new Cursor(grants.next(), position, limit, Seen.NOTHING), false));
     }
 
     private Lane add(Lane lane) {
@@ -161,7 +162,7 @@ public final class TaskQueue {
      */
     public void onEnd(PartitionId partition, long offset) {
         Optional.ofNullable(table.lanes().get(partition))
-                .ifPresent(lane -> lane.endOffset = OptionalLong.of(offset));
+                .ifPresent(lane -> table.see(lane, lane.seen().withEnd(offset)));
     }
 
     /**
@@ -170,11 +171,7 @@ public final class TaskQueue {
      */
     public void onPolicy(boolean isCompacted) {
         for (Lane lane : table.lanes().values()) {
-            if (isCompacted && !lane.isOfDeadTopic()) {
-                lane.compactedBelow = Long.MAX_VALUE;
-            } else if (lane.compactedBelow == Long.MAX_VALUE) {
-                lane.compactedBelow = lane.endOffset.orElse(Long.MAX_VALUE);
-            }
+            table.see(lane, lane.seen().withPolicy(isCompacted && !lane.isOfDeadTopic()));
         }
     }
 
@@ -273,7 +270,7 @@ public final class TaskQueue {
         present.addAll(ofDeadTopic);
         for (Lane lane : List.copyOf(table.lanes().values())) {
             if (isConfirmed && !present.contains(lane.partition)) {
-                table.countExpired(lane.unreadBelow(lane.endOffset.orElse(0)));
+                table.countExpired(lane.unreadBelow(lane.seen().endOffset().orElse(0)));
                 table.expire(lane.open.values());
                 remove(lane);
             }
@@ -345,13 +342,7 @@ public final class TaskQueue {
     private Optional<String> obstacle() {
         Optional<Lane> full =
                 table.lanes().values().stream()
-                        .filter(
-                                lane ->
-                                        !table.hasPlace(lane)
-                                                && lane.unreadBelow(
-                                                                lane.endOffset.orElse(
-                                                                        Long.MAX_VALUE))
-                                                        > 0)
+                        .filter(lane -> !table.hasPlace(lane) && lane.mayHaveUnread())
                         .findFirst();
         if (full.filter(lane -> lane.open.size() >= settings().maxOpen()).isPresent()) {
             return Optional.of(

@@ -2,6 +2,7 @@
 package io.taffrail.broker.task;
 
 import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.task.QueueRecord.Seen;
 import io.taffrail.broker.task.StoredTask.State;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -95,6 +96,11 @@ final class TaskTable {
 
     void markChanged(Lane lane) {
         changed.add(lane);
+    }
+
+    void see(Lane lane, Seen seen) {
+        lane.see(seen);
+        markChanged(lane);
     }
 
     List<Lane> takeChanged() {
@@ -208,7 +214,7 @@ final class TaskTable {
      * Counts the offsets without records that a cursor is about to pass, if jobs may have had them.
      */
     void countCompacted(Lane lane, long untilOffset) {
-        countExpired(lane.unreadBelow(Math.min(untilOffset, lane.compactedBelow)));
+        countExpired(lane.unreadBelow(Math.min(untilOffset, lane.seen().compactedBelow())));
     }
 
     void countExpired(long offsets) {

@@ -279,10 +279,12 @@ class TaskQueueTest {
     }
 
     @Test
-    void unreadRecordsOfADeletedTopicAreCounted() {
+    void unreadRecordsOfADeletedTopicAreCountedAlsoByTheNextCoordinator() {
         mail.append(new long[30]);
         mail.join(2);
         mail.queue().onEnd(mail.topic.id, 30);
+        mail.run();
+        mail.failOver();
         mail.queue().follow(List.of(), List.of(mail.deadTopic.id), true);
 
         assertThat(figures().entry().expired()).isEqualTo(30);
@@ -295,6 +297,8 @@ class TaskQueueTest {
         List.of(0, 4, 9).forEach(mail.topic::compactAway);
         mail.queue().onEnd(mail.topic.id, 10);
         mail.queue().onPolicy(false);
+        mail.run();
+        mail.failOver();
         mail.topic.appendGap();
         mail.append(0);
 
