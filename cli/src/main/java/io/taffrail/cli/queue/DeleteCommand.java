@@ -6,6 +6,7 @@ import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.group.GroupName;
+import io.taffrail.client.admin.QueueDescription;
 import java.io.IOException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -35,11 +36,22 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        QueueDescription last = connection.ask(admin -> admin.describeQueue(queue));
         connection.ask(admin -> admin.deleteQueue(queue));
         if (output.json()) {
             JsonLines.print(streams.out(), json -> json.writeStringField("queue", queue));
         }
-        streams.err().println("deleted the queue '" + queue + "'");
+        streams.err()
+                .println(
+                        "deleted the queue '%s'; unfinished records: %s"
+                                .formatted(queue, unfinished(last)));
         return ExitCode.OK;
+    }
+
+    private static String unfinished(QueueDescription queue) {
+        long open = (long) queue.waiting() + queue.delayed() + queue.held() + queue.dying();
+        return queue.unread().isPresent()
+                ? Long.toString(open + queue.unread().getAsLong())
+                : "at least " + open;
     }
 }
