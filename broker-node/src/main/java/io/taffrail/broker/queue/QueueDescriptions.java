@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /** Descriptions of queues, from their figures and from the answers of their partitions' leaders. */
 record QueueDescriptions(
@@ -112,22 +111,11 @@ record QueueDescriptions(
                     "its topic %s does not exist: create it, or delete the queue"
                             .formatted(settings.topic()));
         }
-        OptionalLong retentionMs =
-                QueueTopics.retentionMs(image.topic(settings.topic()).get(), defaults);
-        if (settings.delayMs() > 0 && settings.delayMs() >= retentionMs.orElse(Long.MAX_VALUE)) {
-            return Optional.of(
-                    "topic %s deletes records before the queue's delay has passed: raise its retention.ms, or lower the delay"
-                            .formatted(settings.topic()));
-        }
-        return Stream.of(settings.topic(), settings.deadTopic())
-                .filter(
-                        name ->
-                                image.topic(name)
-                                        .filter(topic -> QueueTopics.isCompacted(topic, defaults))
-                                        .isPresent())
-                .findFirst()
-                .map(
-                        "topic %s is compacted, which deletes records that are not finished: set its cleanup.policy to delete"
-                                ::formatted);
+        return hazard(settings.topic(), settings.delayMs())
+                .or(() -> hazard(settings.deadTopic(), 0));
+    }
+
+    private Optional<String> hazard(String name, long delayMs) {
+        return image.topic(name).flatMap(topic -> QueueTopics.hazard(topic, delayMs, defaults));
     }
 }

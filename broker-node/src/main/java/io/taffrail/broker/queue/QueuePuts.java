@@ -20,9 +20,7 @@ import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicSetting;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /**
  * QueueService.PutQueue: checks the topics, creates the dead one, and looks up the start.
@@ -58,25 +56,37 @@ final class QueuePuts {
                         .setSettings(QueueRules.toProto(settings))
                         .setMode(request.getMode())
                         .build();
-        return topics.find(settings.topic())
-                .thenCompose(
-                        topic ->
-                                Failures.unlessRefused(
-                                        () -> put(request, store, checked(settings, topic))))
+        Optional<TopicImage> dead = environment.cluster().image().topic(settings.deadTopic());
+        QueueChanges.require(dead.flatMap(topic -> refusalOf(topic, 0, "settings.dead_topic")));
+        // The coordinator validates first, so that a refusal creates no dead topic.
+        return router.createCoordinators()
+                .thenCompose(created -> router.askPatiently(question(request, store, true)))
+                .thenCompose(valid -> requireOwnDeadTopic(store, valid))
+                .thenCompose(valid -> put(request, store, settings, valid))
                 .thenApply(QueueResponse::getPut);
     }
 
-    /** Lets the coordinator validate the request first, so that a refusal creates no dead topic. */
+    /**
+     * Checks the topic last, so that a caller can validate all the rest before it creates or
+     * changes that topic.
+     */
     private CompletableFuture<QueueResponse> put(
-            PutQueueRequest request, StoreQueue store, TopicImage topic) {
-        CompletableFuture<QueueResponse> validated =
-                router.createCoordinators()
-                        .thenCompose(created -> router.askPatiently(question(request, store, true)))
-                        .thenCompose(valid -> requireOwnDeadTopic(store, valid));
-        return request.getValidateOnly()
-                ? validated
-                : validated.thenCompose(
-                        valid -> change(request, store, topic, valid.getPut().hasPrevious()));
+            PutQueueRequest request,
+            StoreQueue store,
+            QueueSettings settings,
+            QueueResponse valid) {
+        return topics.find(settings.topic())
+                .thenCompose(
+                        topic -> {
+                            Optional<LogFailure> refusal =
+                                    refusalOf(topic, settings.delayMs(), "settings.topic");
+                            if (refusal.isPresent()) {
+                                return Failures.future(refusal.get());
+                            }
+                            return request.getValidateOnly()
+                                    ? CompletableFuture.completedFuture(valid)
+                                    : change(request, store, topic, valid.getPut().hasPrevious());
+                        });
     }
 
     /**
@@ -104,32 +114,9 @@ final class QueuePuts {
                                         : CompletableFuture.completedFuture(valid));
     }
 
-    private TopicImage checked(QueueSettings settings, TopicImage topic) throws RefusedException {
-        for (TopicImage each :
-                Stream.concat(
-                                Stream.of(topic),
-                                environment.cluster().image().topic(settings.deadTopic()).stream())
-                        .toList()) {
-            if (QueueTopics.isCompacted(each, environment.defaults())) {
-                throw new RefusedException(
-                        LogFailure.of(
-                                LogError.INVALID_CONFIG,
-                                "topic %s is compacted, which would delete records before they are finished"
-                                        .formatted(each.topic().name())));
-            }
-        }
-        OptionalLong retentionMs = QueueTopics.retentionMs(topic, environment.defaults());
-        if (settings.delayMs() > 0 && settings.delayMs() >= retentionMs.orElse(Long.MAX_VALUE)) {
-            throw new RefusedException(
-                    LogFailure.of(
-                            LogError.INVALID_CONFIG,
-                            "delay_ms is %d, but topic %s keeps records only for %d ms (retention.ms)"
-                                    .formatted(
-                                            settings.delayMs(),
-                                            settings.topic(),
-                                            retentionMs.getAsLong())));
-        }
-        return topic;
+    private Optional<LogFailure> refusalOf(TopicImage topic, long delayMs, String field) {
+        return QueueTopics.hazard(topic, delayMs, environment.defaults())
+                .map(why -> LogFailure.of(LogError.INVALID_CONFIG, why).inField(field));
     }
 
     private CompletableFuture<QueueResponse> change(

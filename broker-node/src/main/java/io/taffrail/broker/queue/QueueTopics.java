@@ -7,6 +7,7 @@ import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Settings of topics that matter to queues. */
@@ -32,5 +33,22 @@ final class QueueTopics {
                         defaults.effective(topic.topic().configs(), TopicSetting.RETENTION_MS)
                                 .strip());
         return ms < 0 ? OptionalLong.empty() : OptionalLong.of(ms);
+    }
+
+    /** Returns why a topic would delete records that a queue with this delay has not finished. */
+    static Optional<String> hazard(TopicImage topic, long delayMs, TopicDefaults defaults) {
+        String name = topic.topic().name();
+        if (isCompacted(topic, defaults)) {
+            return Optional.of(
+                    "topic %s is compacted, which deletes records that are not finished: set its cleanup.policy to delete"
+                            .formatted(name));
+        }
+        long retentionMs = retentionMs(topic, defaults).orElse(Long.MAX_VALUE);
+        if (delayMs > 0 && delayMs >= retentionMs) {
+            return Optional.of(
+                    "topic %s deletes records after %d ms, but the queue's delay is %d ms: raise its retention.ms, or lower the delay"
+                            .formatted(name, retentionMs, delayMs));
+        }
+        return Optional.empty();
     }
 }

@@ -72,7 +72,7 @@ public final class ApplyCommand implements Callable<Integer> {
             Wanted wanted = read();
             warnOfLiteralNames(wanted);
             try (TaffrailClient client = connection.open()) {
-                apply(difference(wanted, client.admin()), client);
+                apply(wanted, client);
             }
             return ExitCode.OK;
         } catch (Mistake e) {
@@ -113,8 +113,8 @@ public final class ApplyCommand implements Callable<Integer> {
         return "%s, line %d: ".formatted(file, line);
     }
 
-    private List<Change> difference(Wanted wanted, Admin admin)
-            throws Mistake, CommandFailedException {
+    private void apply(Wanted wanted, TaffrailClient client) throws Mistake, IOException {
+        Admin admin = client.admin();
         Map<String, TopicDescription> topics =
                 present(
                         wanted.topics(),
@@ -128,13 +128,19 @@ public final class ApplyCommand implements Callable<Integer> {
                         name -> admin.describeQueue(name).thenApply(queue -> queue.settings()),
                         LogError.UNKNOWN_GROUP);
         boolean namesAccess = !wanted.rules().isEmpty() || !wanted.quotas().isEmpty();
-        return Difference.between(
-                wanted,
-                topics,
-                queues,
-                namesAccess
-                        ? TaffrailClient.await(admin.describeAccess())
-                        : AccessPolicy.EMPTY); // it needs a permission
+        List<Change> changes =
+                Difference.between(
+                        wanted,
+                        topics,
+                        queues,
+                        namesAccess
+                                ? TaffrailClient.await(admin.describeAccess())
+                                : AccessPolicy.EMPTY); // it needs a permission
+        Changer changer = new Changer(RemoteAdmin.of(admin));
+        Map<Change, Forecast> forecasts = validate(changes, changer, client);
+        topics.putAll(changer.newTopics());
+        QueueCheck.check(wanted, topics, queues);
+        make(changes, changer, forecasts);
     }
 
     /** Returns the descriptions of the wanted things that exist, by name. */
@@ -161,8 +167,11 @@ public final class ApplyCommand implements Callable<Integer> {
         return found;
     }
 
-    private void apply(List<Change> changes, TaffrailClient client) throws IOException {
-        Changer changer = new Changer(RemoteAdmin.of(client.admin()));
+    /**
+     * Lets the cluster check all changes, and returns the forecasts of those that delete records.
+     */
+    private Map<Change, Forecast> validate(
+            List<Change> changes, Changer changer, TaffrailClient client) throws IOException {
         Map<Change, Forecast> forecasts = new LinkedHashMap<>();
         for (Change change : changes) {
             try {
@@ -175,6 +184,11 @@ public final class ApplyCommand implements Callable<Integer> {
                 throw refused(change.line(), e, "Nothing was changed");
             }
         }
+        return forecasts;
+    }
+
+    private void make(List<Change> changes, Changer changer, Map<Change, Forecast> forecasts)
+            throws IOException {
         forecasts.forEach(
                 (change, found) -> streams.err().println(place(change.line()) + found.sentence()));
         for (Change change : changes) {

@@ -6,9 +6,13 @@ import static io.taffrail.client.TaffrailClient.await;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.PartitionReassignment;
 import io.taffrail.client.admin.ReassignmentResult;
+import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.model.LogError;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -16,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 /** Sender of changes to a cluster. Its methods throw the cluster's refusal. */
 final class Changer {
     private final RemoteAdmin admin;
+    private final Map<String, TopicDescription> newTopics = new HashMap<>();
 
     Changer(RemoteAdmin admin) {
         this.admin = admin;
@@ -24,7 +29,9 @@ final class Changer {
     /** Asks whether the cluster would accept a change, with this caller's permissions. */
     void validate(Change change) {
         if (change instanceof Change.CreateTopic create) {
-            await(admin.createTopic(create.topic().withValidateOnly(true)));
+            newTopics.put(
+                    create.topic().topic(),
+                    await(admin.createTopic(create.topic().withValidateOnly(true))));
         } else if (change instanceof Change.AddReplicas add) {
             addReplicas(add, true);
         } else if (change instanceof Change.Configure configure) {
@@ -44,17 +51,24 @@ final class Changer {
 
     /**
      * Awaits the check of a queue. Accepts a topic that is still to be created or configured, which
-     * {@link Difference} has checked. The cluster checks permissions and the queue's settings
-     * first.
+     * {@link QueueCheck} checks. The cluster checks everything else first.
      */
     private void validate(CompletableFuture<?> check, boolean awaitsTopic) {
         try {
             await(check);
         } catch (TaffrailException e) {
-            if (!awaitsTopic || !(e.is(LogError.UNKNOWN_TOPIC) || e.is(LogError.INVALID_CONFIG))) {
+            if (!awaitsTopic
+                    || !(e.is(LogError.UNKNOWN_TOPIC)
+                            || (e.field().equals(Optional.of("settings.topic"))
+                                    && e.is(LogError.INVALID_CONFIG)))) {
                 throw e;
             }
         }
+    }
+
+    /** Returns the topics of the validated changes, as the cluster would create them. */
+    Map<String, TopicDescription> newTopics() {
+        return newTopics;
     }
 
     void make(Change change) {

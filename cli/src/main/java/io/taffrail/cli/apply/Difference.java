@@ -47,10 +47,7 @@ final class Difference {
         for (At<Wanted.Queue> queue : wanted.queues()) {
             String topic = queue.value().topic();
             Optional<QueueSettings> present = Optional.ofNullable(queues.get(queue.value().name()));
-            checkTopic(
-                    queue,
-                    queue.value().over(present.orElse(QueueSettings.of(topic))),
-                    settingsAfter(topic, wanted, topics));
+
             boolean awaitsTopic = changes.stream().anyMatch(change -> setsUp(change, topic));
             queue(queue, present, awaitsTopic).ifPresent(changes::add);
         }
@@ -77,40 +74,6 @@ final class Difference {
         return (change instanceof Change.CreateTopic create && create.topic().topic().equals(topic))
                 || (change instanceof Change.Configure configure
                         && configure.topic().equals(topic));
-    }
-
-    /** Returns those settings that a topic is known to have after all changes. */
-    private static Map<String, String> settingsAfter(
-            String topic, Wanted wanted, Map<String, TopicDescription> topics) {
-        Map<String, String> settings = new HashMap<>();
-        if (topics.containsKey(topic)) {
-            topics.get(topic).configs().forEach(entry -> settings.put(entry.name(), entry.value()));
-        }
-        for (At<Wanted.Topic> each : wanted.topics()) {
-            if (each.value().name().equals(topic)) {
-                each.value().config().forEach((key, value) -> settings.put(key, value.value()));
-            }
-        }
-        return settings;
-    }
-
-    /** Checks what the cluster can check only when the topic has these settings. */
-    private static void checkTopic(
-            At<Wanted.Queue> at, QueueSettings queue, Map<String, String> topic) throws Mistake {
-        String name = at.value().name();
-        if (topic.getOrDefault(TopicSetting.CLEANUP_POLICY.key(), "").contains("compact")) {
-            throw new Mistake(
-                    at.line(), "the topic of queue '%s' must not be compacted".formatted(name));
-        }
-        String retentionMs = topic.getOrDefault(TopicSetting.RETENTION_MS.key(), "").strip();
-        if (retentionMs.matches("[0-9]{1,18}")
-                && !queue.delay().isZero()
-                && queue.delay().toMillis() >= Long.parseLong(retentionMs)) {
-            throw new Mistake(
-                    at.line(),
-                    "the delay of queue '%s' must be shorter than retention.ms of its topic"
-                            .formatted(name));
-        }
     }
 
     private static Optional<Change> queue(

@@ -532,4 +532,32 @@ class QueuesIT {
         assertThat(taffrail.runHere("queue", "list").out())
                 .containsPattern("applied +applied +0 +0");
     }
+
+    @Test
+    void applyChangesNothingIfAQueueDoesNotFitItsTopics() throws Exception {
+        create();
+        assertThat(applyWithNewTopics("a: {topic: unfit, delay: 40d}"))
+                .contains("shorter than retention.ms");
+        assertThat(applyWithNewTopics("a: {topic: unfit, deadTopic: unfit-table}"))
+                .contains("must not be compacted");
+        assertThat(applyWithNewTopics("a: {topic: unfit}, b: {topic: unfit, deadTopic: a.dead}"))
+                .contains("the same dead topic");
+        assertThat(applyWithNewTopics("a: {topic: unfit, deadTopic: " + name + ".dead}"))
+                .contains("dead topic of another queue");
+        assertThat(await(client.admin().listTopics("unfit", false))).isEmpty();
+    }
+
+    private String applyWithNewTopics(String queues) throws IOException {
+        String yaml =
+                "topics: {unfit: {}, unfit-table: {config: {cleanup.policy: compact}}}\nqueues: {%s}\n";
+        Path file = Files.writeString(folder.resolve("unfit.yaml"), yaml.formatted(queues));
+        return new Taffrail(folder, process.api()).runHere("apply", file.toString()).err();
+    }
+
+    @Test
+    void aDeletionCountsTheUnfinishedRecords() throws Exception {
+        create();
+        send("a", "b");
+        assertThat(queue("delete").requireDone().err()).contains("unfinished records: 2");
+    }
 }

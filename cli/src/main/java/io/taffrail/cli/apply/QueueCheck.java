@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.apply;
+
+import io.taffrail.cli.apply.Wanted.At;
+import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.model.config.TopicSetting;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Check of a file's queues against their topics as they will be, which the cluster cannot make
+ * before the changes. Pure.
+ */
+final class QueueCheck {
+    private QueueCheck() {}
+
+    /**
+     * @param topics all wanted topics by name, the new ones as the cluster would create them
+     * @param queues those of the wanted queues that exist
+     */
+    static void check(
+            Wanted wanted, Map<String, TopicDescription> topics, Map<String, QueueSettings> queues)
+            throws Mistake {
+        Map<String, String> ownersOfDeadTopics = new HashMap<>();
+        for (At<Wanted.Queue> at : wanted.queues()) {
+            String name = at.value().name();
+            QueueSettings queue =
+                    at.value()
+                            .over(queues.getOrDefault(name, QueueSettings.of(at.value().topic())));
+            String dead = queue.deadTopic().isEmpty() ? name + ".dead" : queue.deadTopic();
+            String other = ownersOfDeadTopics.put(dead, name);
+            if (other != null) {
+                throw new Mistake(
+                        at.line(),
+                        "queues '%s' and '%s' must not have the same dead topic"
+                                .formatted(other, name));
+            }
+            checkTopic(
+                    at, queue.topic(), settingsAfter(queue.topic(), wanted, topics), queue.delay());
+            checkTopic(at, dead, settingsAfter(dead, wanted, topics), Duration.ZERO);
+        }
+    }
+
+    /** Returns the settings of a topic after all changes, or none if the file does not name it. */
+    private static Map<String, String> settingsAfter(
+            String topic, Wanted wanted, Map<String, TopicDescription> topics) {
+        Map<String, String> settings = new HashMap<>();
+        for (At<Wanted.Topic> each : wanted.topics()) {
+            if (each.value().name().equals(topic)) {
+                topics.get(topic)
+                        .configs()
+                        .forEach(entry -> settings.put(entry.name(), entry.value()));
+                each.value().config().forEach((key, value) -> settings.put(key, value.value()));
+            }
+        }
+        return settings;
+    }
+
+    private static void checkTopic(
+            At<Wanted.Queue> at, String topic, Map<String, String> settings, Duration delay)
+            throws Mistake {
+        String name = at.value().name();
+        if (settings.getOrDefault(TopicSetting.CLEANUP_POLICY.key(), "").contains("compact")) {
+            throw new Mistake(
+                    at.line(),
+                    "topic '%s' of queue '%s' must not be compacted".formatted(topic, name));
+        }
+        String retentionMs = settings.getOrDefault(TopicSetting.RETENTION_MS.key(), "").strip();
+        if (retentionMs.matches("[0-9]{1,18}")
+                && !delay.isZero()
+                && delay.toMillis() >= Long.parseLong(retentionMs)) {
+            throw new Mistake(
+                    at.line(),
+                    "the delay of queue '%s' must be shorter than retention.ms of its topic"
+                            .formatted(name));
+        }
+    }
+}
