@@ -24,24 +24,32 @@ public record DeadLetterRow(
         Payload value) {
     private static final int MAX_CHARACTERS = 1_000;
 
-    /** Returns empty if the record is no dead letter of this queue. */
+    /** Returns empty for a dead letter of another queue, which a redrive skips. */
     public static Optional<DeadLetterRow> of(ConsumerRecord record, String queue, Decoder values) {
-        if (!header(record, "origin-group").equals(queue)) {
+        String owner = header(record, "origin-group");
+        if (!owner.isEmpty() && !owner.equals(queue)) {
             return Optional.empty();
         }
         return Optional.of(
                 new DeadLetterRow(
                         record.offset(),
                         record.timestampMs(),
-                        "%s-%s@%s"
-                                .formatted(
-                                        header(record, "origin-topic"),
-                                        header(record, "origin-partition"),
-                                        header(record, "origin-offset")),
+                        origin(record),
                         header(record, "attempts"),
                         header(record, "error"),
                         Payload.preview(record.key(), Decoder.AUTO),
                         Payload.preview(record.value(), values)));
+    }
+
+    private static String origin(ConsumerRecord record) {
+        String topic = header(record, "origin-topic");
+        return topic.isEmpty()
+                ? ""
+                : "%s-%s@%s"
+                        .formatted(
+                                topic,
+                                header(record, "origin-partition"),
+                                header(record, "origin-offset"));
     }
 
     private static String header(ConsumerRecord record, String name) {
