@@ -28,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 
 /**
  * Metadata of the topics that this client uses. One WatchTopics stream keeps it up to date; the
@@ -39,6 +40,8 @@ public final class ClusterMetadata {
      * another broker a moment ago.
      */
     private static final Duration GRACE_FOR_NEW_TOPICS = Duration.ofSeconds(1);
+
+    private static final Duration GRACE_FOR_NEW_PARTITIONS = Duration.ofSeconds(5);
 
     private static final long LEAST_NANOS_BETWEEN_DOUBTS = Duration.ofSeconds(2).toNanos();
 
@@ -101,6 +104,29 @@ public final class ClusterMetadata {
         CompletableFuture<TopicInfo> found = pending.track(new CompletableFuture<>());
         timer.execute(() -> await(topic, found));
         return found;
+    }
+
+    /**
+     * Completes when this client no longer believes that a topic has fewer partitions, or after a
+     * few seconds.
+     */
+    public CompletableFuture<Void> awaitPartitions(String topic, int count) {
+        BooleanSupplier isStale =
+                () -> known(topic).filter(info -> info.partitionCount() < count).isPresent();
+        if (!isStale.getAsBoolean()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> current = pending.track(new CompletableFuture<>());
+        Runnable check =
+                () -> {
+                    if (!isStale.getAsBoolean()) {
+                        current.complete(null);
+                    }
+                };
+        addListener(check);
+        check.run();
+        schedule(() -> current.complete(null), GRACE_FOR_NEW_PARTITIONS);
+        return current.whenComplete((none, failure) -> removeListener(check));
     }
 
     /** Keeps the metadata of topics up to date from now on, whether they exist or not. */

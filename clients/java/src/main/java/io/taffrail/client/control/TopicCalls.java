@@ -203,6 +203,12 @@ public final class TopicCalls {
                         AdminServiceGrpc.getCreatePartitionsMethod(),
                         request,
                         "cannot add partitions to topic '" + topic + "'")
+                .thenCompose(
+                        answer ->
+                                connection
+                                        .metadata()
+                                        .awaitPartitions(topic, partitionCount)
+                                        .thenApplyAsync(known -> answer, connection::answer))
                 .thenApply(answer -> TopicValues.partitions(answer.getPartitionsList()));
     }
 
