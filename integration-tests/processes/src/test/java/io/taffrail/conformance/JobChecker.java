@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Checker of the attempts of a queue's jobs. The value of a job is its kind, a dash, and its
@@ -42,12 +43,7 @@ final class JobChecker {
 
     /** Returns the broken promises. */
     static List<String> check(List<Job> jobs, List<Attempt> attempts, Set<String> deadLetters) {
-        Map<String, List<Attempt>> byJob =
-                attempts.stream()
-                        .sorted(
-                                Comparator.comparingInt(Attempt::number)
-                                        .thenComparingLong(Attempt::timeMs))
-                        .collect(Collectors.groupingBy(Attempt::value));
+        Map<String, List<Attempt>> byJob = byJob(attempts);
         Map<Integer, Long> keyFreeMs = new HashMap<>();
         List<String> broken = new ArrayList<>();
         for (Job job : jobs) {
@@ -65,9 +61,7 @@ final class JobChecker {
                             : !successes.isEmpty() && !deadLetters.contains(job.value),
                     "is neither done nor dead as it should be");
             require.accept(
-                    successes.stream()
-                            .limit(Math.max(0, successes.size() - 1))
-                            .allMatch(Attempt::mayBeUnconfirmed),
+                    repeated(job, runs).allMatch(Attempt::mayBeUnconfirmed),
                     "ran again after its confirmation");
             require.accept(runs.stream().allMatch(run -> run.timeMs >= job.dueMs), "ran early");
             require.accept(
@@ -79,5 +73,24 @@ final class JobChecker {
             }
         }
         return broken;
+    }
+
+    /** Counts for each worker the successes after which the job succeeded again. */
+    static Map<String, Long> repeatedByWorker(List<Job> jobs, List<Attempt> attempts) {
+        Map<String, List<Attempt>> byJob = byJob(attempts);
+        return jobs.stream()
+                .flatMap(job -> repeated(job, byJob.getOrDefault(job.value, List.of())))
+                .collect(Collectors.groupingBy(Attempt::worker, Collectors.counting()));
+    }
+
+    private static Stream<Attempt> repeated(Job job, List<Attempt> runs) {
+        List<Attempt> successes = runs.stream().filter(run -> run.succeeds(job)).toList();
+        return successes.stream().limit(Math.max(0, successes.size() - 1));
+    }
+
+    private static Map<String, List<Attempt>> byJob(List<Attempt> attempts) {
+        return attempts.stream()
+                .sorted(Comparator.comparingInt(Attempt::number).thenComparingLong(Attempt::timeMs))
+                .collect(Collectors.groupingBy(Attempt::value));
     }
 }

@@ -33,6 +33,8 @@ import java.util.stream.Collectors;
  */
 final class QueueUnderFaults implements AutoCloseable {
     private static final int KEYS = 500;
+    private static final int CONCURRENCY = 8;
+    private static final String LOSS = "may run twice";
 
     /**
      * Time before a worker's death in which its outcomes may not be confirmed. A call to a paused
@@ -117,7 +119,7 @@ final class QueueUnderFaults implements AutoCloseable {
         Adapter adapter = library.start();
         Client client = new Client(adapter, library.name(), name);
         client.call("connect", "bootstrap", stage.cluster().bootstrap(), "options", Json.of());
-        lives.add(new Life(library, adapter, client.work(8)));
+        lives.add(new Life(library, adapter, client.work(CONCURRENCY)));
     }
 
     private List<Life> living() {
@@ -209,7 +211,7 @@ final class QueueUnderFaults implements AutoCloseable {
     private void check(List<Attempt> ofStubs) throws Exception {
         List<Attempt> attempts = new ArrayList<>(ofStubs);
         for (Life life : lives) {
-            boolean hasLostTasks = life.adapter.errors().contains("may run twice");
+            boolean hasLostTasks = life.adapter.errors().contains(LOSS);
             for (JsonNode event : life.worker.events()) {
                 long timeMs = event.get("timeMs").asLong();
                 attempts.add(
@@ -235,6 +237,12 @@ final class QueueUnderFaults implements AutoCloseable {
                 .as(BuildSlice.argument())
                 .isEmpty();
         assertThat(byWorker).hasSize(libraries.size() + 1);
+        Map<String, Long> repeated = JobChecker.repeatedByWorker(jobs, attempts);
+        for (Library library : libraries) {
+            assertThat(repeated.getOrDefault(library.name(), 0L))
+                    .as("successes of %s that were repeated", library.name())
+                    .isLessThanOrEqualTo(CONCURRENCY * losses(library));
+        }
         assertThat(living())
                 .as("workers that ended by themselves")
                 .noneMatch(
@@ -243,6 +251,26 @@ final class QueueUnderFaults implements AutoCloseable {
                                         && life.adapter.isAlive()
                                         && !life.worker.ended().isCompletedExceptionally());
         assertThat(stage.judge().queue(name).getExpiredTotal()).isZero();
+    }
+
+    /**
+     * Returns how often workers may have lost their tasks: for each warning, and at the end of each
+     * process.
+     */
+    private long losses(Library library) throws IOException {
+        long count = 0;
+        for (Life life : lives) {
+            if (life.library.equals(library)) {
+                count +=
+                        1
+                                + life.adapter
+                                        .errors()
+                                        .lines()
+                                        .filter(line -> line.contains(LOSS))
+                                        .count();
+            }
+        }
+        return count;
     }
 
     @Override
