@@ -195,12 +195,15 @@ public final class QueueSpeed implements Callable<Integer> {
         T of(QueueProduct product, QueueProduct.Queue queue) throws Exception;
     }
 
-    /** Measures a new queue of each product in each round. */
+    /**
+     * Measures a new queue of each product in each round. Each round begins with another product.
+     */
     private <T> Map<QueueProduct, List<T>> inTurns(
             int count, boolean isBulk, Measurement<T> measurement) throws Exception {
         Map<QueueProduct, List<T>> results = new LinkedHashMap<>();
         for (int round = 0; round < count; round++) {
-            for (QueueProduct product : products) {
+            for (int turn = 0; turn < products.size(); turn++) {
+                QueueProduct product = products.get((round + turn) % products.size());
                 QueueProduct.Queue queue = product.create(isBulk);
                 results.computeIfAbsent(product, first -> new ArrayList<>())
                         .add(measurement.of(product, queue));

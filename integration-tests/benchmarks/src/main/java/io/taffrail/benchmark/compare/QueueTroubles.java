@@ -6,6 +6,7 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.Task;
+import io.taffrail.client.admin.QueueSettings;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -167,6 +168,7 @@ record QueueTroubles(TaffrailQueues product) {
     double secondsAfterCoordinatorKill() throws Exception {
         int open = 100_000;
         String queue = product.create(QueueProduct.load(true));
+        product.client().admin().alterQueue(queue, QueueSettings.of(queue).withMaxOpen(open)).get();
         send(queue, open, Duration.ofHours(1));
         send(queue, 20_000, Duration.ZERO);
         AtomicLong lastNanos = new AtomicLong();

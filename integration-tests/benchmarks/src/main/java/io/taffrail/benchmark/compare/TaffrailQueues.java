@@ -26,7 +26,6 @@ import java.util.function.Consumer;
  * Queues of Taffrail. Workers use bare stubs, which take tasks in batches as the peers' clients do.
  */
 final class TaffrailQueues implements QueueProduct {
-    private static final int MAX_OPEN = 100_000;
 
     private final Bench bench;
     private final TaffrailClient client;
@@ -64,10 +63,7 @@ final class TaffrailQueues implements QueueProduct {
     /** Creates a queue with a topic of the same name, and returns that name. */
     String create(Load load) throws Exception {
         String name = bench.topic(load);
-        client.admin()
-                .createQueue(
-                        name, QueueSettings.of(name).withMaxOpen(MAX_OPEN), StartFrom.earliest())
-                .get();
+        client.admin().createQueue(name, QueueSettings.of(name), StartFrom.earliest()).get();
         return name;
     }
 
