@@ -5,7 +5,6 @@ import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Archive that the module {@code dist} has built. */
@@ -16,22 +15,14 @@ public final class Distribution {
 
     /** Unpacks it in an empty folder, and returns its top folder. */
     public static Path unpack(Path parent) throws IOException {
-        Path archive = archive().orElse(null);
-        if (archive == null) {
+        Path archive =
+                TARGET.resolve("taffrail-" + System.getProperty("taffrail.version") + ".tar.gz");
+        if (!Files.exists(archive)) {
             throw Prerequisites.missing("dist/target contains no package: mvn package builds it");
         }
         Command.of("tar", "-xzf", archive).in(parent).run().requireDone();
         try (Stream<Path> unpacked = Files.list(parent)) {
             return unpacked.findFirst().orElseThrow();
-        }
-    }
-
-    private static Optional<Path> archive() throws IOException {
-        if (!Files.isDirectory(TARGET)) {
-            return Optional.empty();
-        }
-        try (Stream<Path> files = Files.list(TARGET)) {
-            return files.filter(file -> file.toString().endsWith(".tar.gz")).findFirst();
         }
     }
 }

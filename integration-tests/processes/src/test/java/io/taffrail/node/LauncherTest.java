@@ -100,6 +100,18 @@ class LauncherTest {
         assertThat(ended.exitCode()).isZero();
     }
 
+    @Test
+    void ignoresTheJarOfAnEarlierVersion() throws Exception {
+        letOwnerWrite();
+        write(target.resolve("cli-2.jar"), "");
+        touch("cli/target/cli-2.jar");
+        letOthersRead();
+
+        assertThat(runAsOrdinaryUser("version").output())
+                .contains("cli-2.jar")
+                .doesNotContain("cli-1.jar");
+    }
+
     /** Java ends with an error if its options select two collectors. */
     @Test
     void selectsNoCollectorIfTheUserDoes() throws Exception {
