@@ -71,8 +71,7 @@ install_clients() {
 
 # Prints only jars, because the nodes of a benchmark start faster with them (ClassArchive).
 class_path() {
-    local jars=("$module"/target/benchmarks-*.jar)
-    echo "${jars[0]}:$(cat "$class_path_file")"
+    echo "$module/target/benchmarks-$("$root/dist/version").jar:$(cat "$class_path_file")"
 }
 
 java_version() {

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.taffrail</groupId>
     <artifactId>taffrail</artifactId>
-    <version>0.1.0-SNAPSHOT</version>
+    <version>1.0.0</version>
   </parent>
   <artifactId>kafka-gateway</artifactId>
   <name>Taffrail: Kafka gateway</name>

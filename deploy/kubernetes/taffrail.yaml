@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: "1.0.0"
 spec:
   podSelector:
     matchLabels:
@@ -46,7 +46,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: "1.0.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -63,7 +63,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: "1.0.0"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -74,7 +74,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: "1.0.0"
 data:
   # Settings that all nodes share. Those of one node are variables of its container.
   taffrail.yaml: |
@@ -96,7 +96,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: "1.0.0"
 spec:
   selector:
     app.kubernetes.io/name: taffrail
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: "1.0.0"
     taffrail.io/service: nodes
 spec:
   clusterIP: None
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "0.1.0-SNAPSHOT"
+    app.kubernetes.io/version: "1.0.0"
   annotations:
     # tells the next upgrade whether it restarts the pods
     taffrail.io/pod-checksum: "cc3060f2b9afef4a594cae4c8634901312fbeb66e792cdbeabbe3f5b865681ae"
@@ -242,7 +242,7 @@ spec:
               app.kubernetes.io/component: node
       containers:
         - name: taffrail
-          image: taffrail:0.1.0-SNAPSHOT
+          image: taffrail:1.0.0
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh

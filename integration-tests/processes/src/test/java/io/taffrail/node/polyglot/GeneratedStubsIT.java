@@ -249,12 +249,13 @@ class GeneratedStubsIT {
         generate(
                 printed(PrintedCode.commands("Java"))
                         .with("MAVEN_OPTS", "-Dmaven.repo.local=" + repository));
-        Path artifact = repository.resolve("io/taffrail/grpc-api/0.1.0-SNAPSHOT");
-        try (JarFile jar = new JarFile(artifact.resolve("grpc-api-0.1.0-SNAPSHOT.jar").toFile())) {
+        String version = System.getProperty("taffrail.version");
+        Path artifact = repository.resolve("io/taffrail/grpc-api/" + version);
+        try (JarFile jar = new JarFile(artifact.resolve("grpc-api-" + version + ".jar").toFile())) {
             assertThat(jar.getEntry("io/taffrail/api/v1/LogServiceGrpc.class")).isNotNull();
         }
         try (JarFile protos =
-                new JarFile(artifact.resolve("grpc-api-0.1.0-SNAPSHOT-protos.jar").toFile())) {
+                new JarFile(artifact.resolve("grpc-api-" + version + "-protos.jar").toFile())) {
             assertThat(protos.getEntry("taffrail/v1/log_service.proto")).isNotNull();
             assertThat(protos.getEntry("google/rpc/status.proto")).isNotNull();
         }
