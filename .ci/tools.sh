@@ -82,6 +82,7 @@ install_tools() {
       install_package curl curl
       install_package jq jq
       install_package kcat kcat
+      install_conda_package helm kubernetes-helm
       install_package openssl openssl
       ;;
   esac

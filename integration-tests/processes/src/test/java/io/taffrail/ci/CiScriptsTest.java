@@ -73,7 +73,14 @@ class CiScriptsTest {
     @Test
     void theScriptsPassTheLinter() throws IOException {
         Command.of("shellcheck", "--version").runToInstall();
-        Command.of("shellcheck", "--external-sources", "--check-sourced", ".ci/run", ".ci/soak")
+        Command.of(
+                        "shellcheck",
+                        "--external-sources",
+                        "--check-sourced",
+                        ".ci/run",
+                        ".ci/soak",
+                        "dist/release",
+                        "dist/version")
                 .in(Path.of("../.."))
                 .run()
                 .requireDone();

@@ -79,6 +79,7 @@ enum Toolchain {
                             "--no-cache",
                             config,
                             ".",
+                            RELEASE_SCRIPT,
                             EXAMPLES,
                             ADAPTERS,
                             BENCHMARKS),
@@ -92,10 +93,18 @@ enum Toolchain {
                             "src",
                             "tests",
                             "examples",
+                            RELEASE_SCRIPT,
                             EXAMPLES,
                             ADAPTERS,
                             BENCHMARKS),
-                    Python.tool(source(), "mypy", "--cache-dir", Python.cache(), "src", "examples"),
+                    Python.tool(
+                            source(),
+                            "mypy",
+                            "--cache-dir",
+                            Python.cache(),
+                            "src",
+                            "examples",
+                            RELEASE_SCRIPT),
                     Python.tool(source(), "unittest", "discover", "tests")
                             .with("PYTHONPATH", source().resolve("src").toString()),
                     Python.tool(source(), "unittest", "discover", "tests")
@@ -226,6 +235,7 @@ enum Toolchain {
     private static final Path EXAMPLES = CLIENTS.resolve("examples");
     private static final Path ADAPTERS = ROOT.resolve("integration-tests/conformance");
     private static final Path BENCHMARKS = ROOT.resolve("integration-tests/benchmarks/clients");
+    private static final Path RELEASE_SCRIPT = ROOT.resolve("dist/dependencies.py");
     private static final String STATICCHECK =
             "honnef.co/go/tools/cmd/staticcheck@" + System.getProperty("staticcheck.version");
 
