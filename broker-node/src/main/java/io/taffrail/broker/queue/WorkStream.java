@@ -62,14 +62,14 @@ final class WorkStream implements StreamHandler<WorkRequest> {
     private WorkRequest request; // null until it has arrived
     private String resume = "";
     private String topic = ""; // until the coordinator has named it
-    private String silence = "it does not answer";
+    private String lastFailure = "it does not answer";
     private Optional<LogFailure> ending = Optional.empty();
     private boolean endAnnounced;
     private boolean stopped;
     private boolean asking;
     private boolean hasPolled;
     private boolean clientMayRun;
-    private long answeredNanos;
+    private CoordinatorSilence silence; // null until the request has arrived
 
     private WorkStream(
             QueueService.Environment environment,
@@ -117,7 +117,7 @@ final class WorkStream implements StreamHandler<WorkRequest> {
             return;
         }
         request = received;
-        answeredNanos = environment.clock().nanoTime();
+        silence = new CoordinatorSilence(environment.clock().nanoTime());
         stream.startTicking(TICK);
     }
 
@@ -166,13 +166,13 @@ final class WorkStream implements StreamHandler<WorkRequest> {
             return;
         }
         asking = false;
-        answeredNanos = environment.clock().nanoTime();
+        silence.onAnswer(environment.clock().nanoTime());
         then.accept(answer);
     }
 
     private void onFailure(Throwable thrown) {
         if (Failures.isPassing(thrown)) {
-            silence = Failures.of(thrown).message();
+            lastFailure = Failures.of(thrown).message();
             var unused = router.pause().thenRun(() -> stream.later(() -> asking = false));
         } else {
             clientMayRun = true;
@@ -237,7 +237,8 @@ final class WorkStream implements StreamHandler<WorkRequest> {
     public void onTick() {
         Optional<String> obstacle =
                 isSilentFor(Reachability.SILENCE)
-                        ? Optional.of("cannot use the coordinator of the queue (" + silence + ")")
+                        ? Optional.of(
+                                "cannot use the coordinator of the queue (" + lastFailure + ")")
                         : environment.reachability().findObstacle(List.of());
         if (obstacle.isPresent()) {
             if (environment.reachability().hasOtherBrokers()) {
@@ -248,7 +249,7 @@ final class WorkStream implements StreamHandler<WorkRequest> {
     }
 
     private boolean isSilentFor(Duration time) {
-        return environment.clock().nanoTime() - answeredNanos >= time.toNanos();
+        return silence.lasts(time, environment.clock().nanoTime());
     }
 
     /**
@@ -282,6 +283,8 @@ final class WorkStream implements StreamHandler<WorkRequest> {
     public void release() {
         stopping.close();
         if (hasPolled) { // if this is lost, the lease ends by itself
+            boolean mayRun =
+                    clientMayRun || silence.explainsLeaving(environment.clock().nanoTime());
             var unused =
                     router.ask(
                             question()
@@ -289,7 +292,7 @@ final class WorkStream implements StreamHandler<WorkRequest> {
                                             LeaveQueue.newBuilder()
                                                     .setResume(resume)
                                                     .setStream(number)
-                                                    .setMayRun(clientMayRun))
+                                                    .setMayRun(mayRun))
                                     .build());
         }
     }
