@@ -103,6 +103,9 @@ public final class QueueSpeed implements Callable<Integer> {
                 queue.delete();
             }
         }
+        if (parts.contains(Part.STUCK)) {
+            stuckRatios(2);
+        }
         if (mayRenice) {
             compilers.renice(WarmRounds.MEASURING_NICE);
         }
@@ -118,10 +121,7 @@ public final class QueueSpeed implements Callable<Integer> {
             case LATENCY -> compareLatencies();
             case STUCK ->
                     report.atLeast(
-                            "rate beside stuck tasks / usual rate",
-                            repeat(() -> troubles.rateBesideStuckTasks() / usualRate()),
-                            0.8,
-                            0.95);
+                            "rate beside stuck tasks / usual rate", stuckRatios(rounds), 0.8, 0.95);
             case BUSY -> report.atLeast("busy workers, %", repeat(troubles::busyPercent), 90, 97);
             case WORKER_KILL ->
                     report.atMost(
@@ -144,8 +144,26 @@ public final class QueueSpeed implements Callable<Integer> {
         peers.clear();
     }
 
+    /** Measures the rates with and without stuck tasks as A B B A. */
+    private Samples stuckRatios(int count) throws Exception {
+        QueueTroubles troubles = new QueueTroubles(taffrail);
+        List<Double> ratios = new ArrayList<>();
+        for (int round = 0; round < count; round++) {
+            if (round % 2 == 0) {
+                ratios.add(troubles.rateBesideStuckTasks() / usualRate());
+            } else {
+                double usual = usualRate();
+                ratios.add(troubles.rateBesideStuckTasks() / usual);
+            }
+        }
+        return new Samples(ratios);
+    }
+
     private double usualRate() throws Exception {
-        return inTurns(1, true, QueueLoads::drain).get(taffrail).get(0).tasksPerSecond();
+        QueueProduct.Queue queue = taffrail.create(true);
+        double rate = QueueLoads.drain(taffrail, queue).tasksPerSecond();
+        queue.delete();
+        return rate;
     }
 
     private void compareRates() throws Exception {
