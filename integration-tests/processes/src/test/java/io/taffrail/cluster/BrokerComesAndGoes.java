@@ -22,11 +22,16 @@ import java.util.OptionalLong;
  * cluster.
  *
  * @param newcomer id of the broker, which no node has had before
+ * @param settings its settings beside those of the cluster
  */
-record BrokerComesAndGoes(int newcomer) implements Fault {
+record BrokerComesAndGoes(int newcomer, List<String> settings) implements Fault {
+    BrokerComesAndGoes(int newcomer) {
+        this(newcomer, List.of());
+    }
+
     @Override
     public void strike(Stage stage) throws Exception {
-        ClusterNode node = stage.cluster().addBroker(newcomer);
+        ClusterNode node = stage.cluster().addBroker(newcomer, settings.toArray(String[]::new));
         Admin admin = stage.observer().through(stage.observer().otherThan(newcomer)).admin();
         moveLeadersTo(stage, admin);
         decommission(stage, admin);

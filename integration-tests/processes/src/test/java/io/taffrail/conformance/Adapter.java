@@ -62,7 +62,12 @@ final class Adapter implements AutoCloseable {
     }
 
     /** Sends a command. Its reply has the field {@code error} if it failed. */
-    synchronized CompletableFuture<JsonNode> start(String op, ObjectNode arguments) {
+    CompletableFuture<JsonNode> start(String op, ObjectNode arguments) {
+        return startEndless(op, arguments).orTimeout(150, TimeUnit.SECONDS);
+    }
+
+    /** Sends a command whose reply may take any time. */
+    synchronized CompletableFuture<JsonNode> startEndless(String op, ObjectNode arguments) {
         CompletableFuture<JsonNode> reply = new CompletableFuture<>();
         replies.put(++lastId, reply);
         try {
@@ -71,7 +76,7 @@ final class Adapter implements AutoCloseable {
         } catch (IOException e) {
             reply.completeExceptionally(e);
         }
-        return reply.orTimeout(150, TimeUnit.SECONDS);
+        return reply;
     }
 
     List<JsonNode> events(String member) {

@@ -2,6 +2,7 @@
 package io.taffrail.gateway;
 
 import io.taffrail.workload.Deadline;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,6 +30,25 @@ record KafkaClients(Map<String, Object> common) {
             all.put((String) settings[i], settings[i + 1]);
         }
         return new KafkaClients(all);
+    }
+
+    KafkaClients withTls(Path ca) {
+        return with(
+                "security.protocol",
+                "SASL_SSL",
+                "ssl.truststore.type",
+                "PEM",
+                "ssl.truststore.location",
+                ca.toString());
+    }
+
+    KafkaClients withPassword(String token) {
+        return with(
+                "sasl.mechanism",
+                "PLAIN",
+                "sasl.jaas.config",
+                "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"any\" password=\"%s\";"
+                        .formatted(token));
     }
 
     Admin admin() {

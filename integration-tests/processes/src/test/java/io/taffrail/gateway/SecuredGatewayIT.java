@@ -71,15 +71,7 @@ class SecuredGatewayIT {
                         admin.tlsCert().orElseThrow(),
                         "--tls-key",
                         admin.tlsKey().orElseThrow());
-        tls =
-                gateway.clients()
-                        .with(
-                                "security.protocol",
-                                "SASL_SSL",
-                                "ssl.truststore.type",
-                                "PEM",
-                                "ssl.truststore.location",
-                                admin.tlsCa().orElseThrow().toString());
+        tls = gateway.clients().withTls(admin.tlsCa().orElseThrow());
     }
 
     @AfterAll
@@ -89,15 +81,6 @@ class SecuredGatewayIT {
                 each.close();
             }
         }
-    }
-
-    private static KafkaClients withPassword(String token) {
-        return tls.with(
-                "sasl.mechanism",
-                "PLAIN",
-                "sasl.jaas.config",
-                "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"any\" password=\"%s\";"
-                        .formatted(token));
     }
 
     private static String token(String subject) throws Exception {
@@ -110,7 +93,7 @@ class SecuredGatewayIT {
 
     @Test
     void theBrokersRulesApplyToTheClientsPrincipal() throws Exception {
-        KafkaClients shop = withPassword(token("shop"));
+        KafkaClients shop = tls.withPassword(token("shop"));
         try (KafkaProducer<String, String> producer = shop.producer();
                 KafkaConsumer<String, String> member = shop.consumer("group.id", "shop");
                 KafkaConsumer<String, String> stranger = shop.consumer("group.id", "payroll");
@@ -133,11 +116,11 @@ class SecuredGatewayIT {
     @Test
     void theGatewayInANodeNeverHasTheNodesIdentity() throws Exception {
         try (Admin shop =
-                        withPassword(token("shop"))
+                        tls.withPassword(token("shop"))
                                 .with("bootstrap.servers", IN_NODE.toString())
                                 .admin();
                 Admin forged =
-                        withPassword("forged")
+                        tls.withPassword("forged")
                                 .with("bootstrap.servers", IN_NODE.toString())
                                 .admin()) {
             assertThat(shop.listTopics().names().get()).containsExactly("shop");
@@ -158,9 +141,9 @@ class SecuredGatewayIT {
                 "token:b read group:both",
                 "token:b describe group:both");
         try (KafkaConsumer<String, String> first =
-                        withPassword(token("a")).consumer("group.id", "both");
+                        tls.withPassword(token("a")).consumer("group.id", "both");
                 KafkaConsumer<String, String> second =
-                        withPassword(token("b")).consumer("group.id", "both")) {
+                        tls.withPassword(token("b")).consumer("group.id", "both")) {
             List.of(first, second).forEach(member -> member.subscribe(List.of("quiet")));
             Deadline.await(
                     "both are members",
@@ -211,7 +194,7 @@ class SecuredGatewayIT {
 
     @Test
     void aClientWithoutAValidTokenGetsNothing() throws Exception {
-        try (Admin forged = withPassword("forged").admin()) {
+        try (Admin forged = tls.withPassword("forged").admin()) {
             assertThatThrownBy(() -> forged.listTopics().names().get())
                     .hasCauseInstanceOf(SaslAuthenticationException.class);
         }

@@ -2,15 +2,6 @@
 package io.taffrail.node.security;
 
 import com.nimbusds.jose.JOSEException;
-import com.nimbusds.jose.JWSAlgorithm;
-import com.nimbusds.jose.JWSHeader;
-import com.nimbusds.jose.crypto.ECDSASigner;
-import com.nimbusds.jose.jwk.Curve;
-import com.nimbusds.jose.jwk.ECKey;
-import com.nimbusds.jose.jwk.JWKSet;
-import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
-import com.nimbusds.jwt.JWTClaimsSet;
-import com.nimbusds.jwt.SignedJWT;
 import io.grpc.ManagedChannel;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.api.transport.TlsIdentity;
@@ -33,7 +24,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Date;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
@@ -45,13 +35,9 @@ import javax.net.ssl.SSLContext;
 
 /** Node process with TLS, together with its CA, its issuer of tokens, and an administrator. */
 public final class SecuredNode implements AutoCloseable {
-    private static final String ISSUER = "https://issuer.invalid";
 
     private final Path folder;
-    private final DevAuthority authority;
-    private final Credentials own;
-    private final Credentials administrator;
-    private final ECKey signing;
+    private final SecurityFiles security;
     private final NodeProcess process;
     private final TaffrailClient client;
     private final Deque<Runnable> closing = new ConcurrentLinkedDeque<>();
@@ -71,29 +57,14 @@ public final class SecuredNode implements AutoCloseable {
     private SecuredNode(Path folder, Function<List<String>, NodeProcess> prepare, String... more)
             throws Exception {
         this.folder = folder;
-        authority = DevAuthority.create(folder);
-        own = authority.issueNode("node");
-        administrator = authority.issueClient("admin");
-        signing = new ECKeyGenerator(Curve.P_256).keyID("first").generate();
+        security = SecurityFiles.create(folder);
         List<String> sets = new ArrayList<>(List.of(more));
-        sets.addAll(
-                List.of(
-                        "tls.certificate=" + own.tlsCert().orElseThrow(),
-                        "tls.key=" + own.tlsKey().orElseThrow(),
-                        "tls.ca=" + own.tlsCa().orElseThrow(),
-                        "security.nodes=cert:node",
-                        "security.administrators=cert:admin",
-                        "audit.file=" + folder.resolve("audit.log"),
-                        "jwt.issuer=" + ISSUER,
-                        "jwt.audience=taffrail",
-                        "jwt.keys="
-                                + Files.writeString(
-                                        folder.resolve("keys.json"),
-                                        new JWKSet(signing).toString())));
+        sets.addAll(security.settings());
+        sets.add("audit.file=" + folder.resolve("audit.log"));
         process = prepare.apply(sets);
         process.launch();
         process.awaitServing();
-        client = client(administrator);
+        client = client(administrator());
         while (admin().describeCluster().join().brokers().stream()
                 .noneMatch(broker -> broker.state() == BrokerSummary.State.ACTIVE)) {
             TimeUnit.MILLISECONDS.sleep(20);
@@ -105,21 +76,21 @@ public final class SecuredNode implements AutoCloseable {
     }
 
     public DevAuthority authority() {
-        return authority;
+        return security.authority();
     }
 
     /** Returns the node's own certificate. */
     public Credentials own() {
-        return own;
+        return security.node();
     }
 
     public Credentials administrator() {
-        return administrator;
+        return security.administrator();
     }
 
     /** Returns credentials for TLS without an identity. */
     public Credentials anonymous() {
-        return Credentials.NONE.withCa(own.tlsCa().orElseThrow());
+        return Credentials.NONE.withCa(own().tlsCa().orElseThrow());
     }
 
     public Admin admin() {
@@ -150,20 +121,12 @@ public final class SecuredNode implements AutoCloseable {
 
     /** Writes the token file of a subject, or replaces it. */
     public Credentials token(String subject, Instant expiry) throws IOException, JOSEException {
-        SignedJWT token =
-                new SignedJWT(
-                        new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(signing.getKeyID()).build(),
-                        new JWTClaimsSet.Builder()
-                                .issuer(ISSUER)
-                                .audience("taffrail")
-                                .subject(subject)
-                                .expirationTime(Date.from(expiry))
-                                .build());
-        token.sign(new ECDSASigner(signing));
+
         return anonymous()
                 .withTokenFile(
                         Files.writeString(
-                                folder.resolve(subject + ".token"), token.serialize() + "\n"));
+                                folder.resolve(subject + ".token"),
+                                security.token(subject, expiry) + "\n"));
     }
 
     public Credentials token(String subject) throws IOException, JOSEException {

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.gateway;
+
+import io.taffrail.workload.RecordBook;
+import io.taffrail.workload.Traffic;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.producer.ProducerRecord;
+
+/** Load from Kafka's Java client, with TLS and a token: a producer and a member of a group. */
+public final class KafkaTraffic {
+    public static final String TOPIC = "kafka";
+
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    private KafkaTraffic() {}
+
+    public static void start(Traffic traffic, String bootstrap, Path ca, String token) {
+        KafkaClients clients =
+                new KafkaClients(Map.of("bootstrap.servers", bootstrap))
+                        .withTls(ca)
+                        .withPassword(token);
+        RecordBook book = traffic.book();
+        var producer = clients.producer();
+        traffic.closeLater(producer);
+        traffic.send(
+                "Kafka's producer",
+                PAUSE,
+                step -> {
+                    String value = book.next(TOPIC, "kafka");
+                    producer.send(new ProducerRecord<>(TOPIC, value, value)).get();
+                    book.answered(value, RecordBook.Outcome.STORED);
+                });
+
+        var member =
+                clients.consumer(
+                        "group.id",
+                        TOPIC,
+                        "enable.auto.commit",
+                        true,
+                        "fetch.max.wait.ms",
+                        500,
+                        "heartbeat.interval.ms",
+                        3_000);
+        traffic.closeLater(member);
+        member.subscribe(List.of(TOPIC));
+        traffic.receive(
+                "Kafka's consumer",
+                PAUSE,
+                step ->
+                        member.poll(PAUSE)
+                                .forEach(
+                                        record ->
+                                                book.received(
+                                                        TOPIC,
+                                                        record.value(),
+                                                        record.partition(),
+                                                        record.offset())));
+    }
+}
