@@ -149,7 +149,7 @@ metadata:
     app.kubernetes.io/version: "1.0.0"
   annotations:
     # tells the next upgrade whether it restarts the pods
-    taffrail.io/pod-checksum: "cc3060f2b9afef4a594cae4c8634901312fbeb66e792cdbeabbe3f5b865681ae"
+    taffrail.io/pod-checksum: "7cbf1ede08437a4b0811dd4e1587509c4763e859f4e59b355f7b251e6bf81868"
 spec:
   replicas: 3
   serviceName: taffrail-nodes
