@@ -67,6 +67,9 @@ public record Failure(
     /** Start of gRPC's message about a server that lacks the service. */
     private static final String NO_METHOD = "Method not found: ";
 
+    /** Pattern of the list of Netty's handlers that gRPC adds when a handshake breaks. */
+    private static final String PIPELINE = "\\s*Channel Pipeline: \\[.*]";
+
     private Failure(
             Status.Code code,
             String message,
@@ -207,7 +210,10 @@ public record Failure(
                     + ": it is older than this client, or this is not the port of a node's API";
         }
         StringBuilder text = new StringBuilder();
-        text.append(status.getDescription() == null ? status.getCode() : status.getDescription());
+        text.append(
+                status.getDescription() == null
+                        ? status.getCode()
+                        : status.getDescription().replaceAll(PIPELINE, ""));
         Throwable cause = status.getCause();
         if (cause != null && cause.getMessage() != null) {
             text.append(": ").append(cause.getMessage());
