@@ -15,7 +15,7 @@ import { type Outcome, readTasks, Settler, type TaskListener } from "./work-stre
 const MAX_ERROR_CHARACTERS = 512;
 const MAX_DELAY_MS = 365 * 86_400_000;
 
-/** One attempt at a record of a work queue. */
+/** Attempt at a record of a work queue. */
 export interface Task {
   readonly record: ConsumedRecord;
   /** From 1. */
@@ -27,7 +27,7 @@ export class Reject extends Error {
   override readonly name = "Reject";
 }
 
-/** One call of `work`. */
+/** Call of `work`. */
 export class Worker implements TaskListener {
   readonly #calls = new Calls();
   readonly #changed = new Signal();

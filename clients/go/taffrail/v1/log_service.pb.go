@@ -2294,6 +2294,7 @@ type ListOffsetsRequest struct {
 	Queries       []*OffsetQuery         `protobuf:"bytes,1,rep,name=queries,proto3" json:"queries,omitempty"`
 	Isolation     Isolation              `protobuf:"varint,2,opt,name=isolation,proto3,enum=taffrail.v1.Isolation" json:"isolation,omitempty"`
 	Routing       Routing                `protobuf:"varint,3,opt,name=routing,proto3,enum=taffrail.v1.Routing" json:"routing,omitempty"`
+	AllowStale    bool                   `protobuf:"varint,4,opt,name=allow_stale,json=allowStale,proto3" json:"allow_stale,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2347,6 +2348,13 @@ func (x *ListOffsetsRequest) GetRouting() Routing {
 		return x.Routing
 	}
 	return Routing_ROUTING_UNSPECIFIED
+}
+
+func (x *ListOffsetsRequest) GetAllowStale() bool {
+	if x != nil {
+		return x.AllowStale
+	}
+	return false
 }
 
 type OffsetQuery struct {
@@ -3507,11 +3515,13 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x04next\x18\x02 \x01(\v2\x15.taffrail.v1.PositionR\x04next\x12%\n" +
 	"\x0ehigh_watermark\x18\x03 \x01(\x03R\rhighWatermark\x12(\n" +
 	"\x10log_start_offset\x18\x04 \x01(\x03R\x0elogStartOffset\x12\x19\n" +
-	"\btopic_id\x18\x05 \x01(\tR\atopicId\"\xae\x01\n" +
+	"\btopic_id\x18\x05 \x01(\tR\atopicId\"\xcf\x01\n" +
 	"\x12ListOffsetsRequest\x122\n" +
 	"\aqueries\x18\x01 \x03(\v2\x18.taffrail.v1.OffsetQueryR\aqueries\x124\n" +
 	"\tisolation\x18\x02 \x01(\x0e2\x16.taffrail.v1.IsolationR\tisolation\x12.\n" +
-	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\"\x97\x04\n" +
+	"\arouting\x18\x03 \x01(\x0e2\x14.taffrail.v1.RoutingR\arouting\x12\x1f\n" +
+	"\vallow_stale\x18\x04 \x01(\bR\n" +
+	"allowStale\"\x97\x04\n" +
 	"\vOffsetQuery\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x19\n" +

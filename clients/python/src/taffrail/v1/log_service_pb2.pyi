@@ -430,14 +430,16 @@ class ReadResponse(_message.Message):
     def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next: _Optional[_Union[Position, _Mapping]] = ..., high_watermark: _Optional[int] = ..., log_start_offset: _Optional[int] = ..., topic_id: _Optional[str] = ...) -> None: ...
 
 class ListOffsetsRequest(_message.Message):
-    __slots__ = ("queries", "isolation", "routing")
+    __slots__ = ("queries", "isolation", "routing", "allow_stale")
     QUERIES_FIELD_NUMBER: _ClassVar[int]
     ISOLATION_FIELD_NUMBER: _ClassVar[int]
     ROUTING_FIELD_NUMBER: _ClassVar[int]
+    ALLOW_STALE_FIELD_NUMBER: _ClassVar[int]
     queries: _containers.RepeatedCompositeFieldContainer[OffsetQuery]
     isolation: Isolation
     routing: Routing
-    def __init__(self, queries: _Optional[_Iterable[_Union[OffsetQuery, _Mapping]]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., routing: _Optional[_Union[Routing, str]] = ...) -> None: ...
+    allow_stale: bool
+    def __init__(self, queries: _Optional[_Iterable[_Union[OffsetQuery, _Mapping]]] = ..., isolation: _Optional[_Union[Isolation, str]] = ..., routing: _Optional[_Union[Routing, str]] = ..., allow_stale: bool = ...) -> None: ...
 
 class OffsetQuery(_message.Message):
     __slots__ = ("topic", "partition", "topic_id", "leader_epoch", "anchor", "timestamp_ms", "offset", "end_of_epoch", "highest_timestamp", "records_before", "include_log_start", "estimate_remote", "append_time")

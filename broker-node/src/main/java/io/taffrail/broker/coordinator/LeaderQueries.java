@@ -26,6 +26,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
@@ -192,13 +193,18 @@ public final class LeaderQueries {
 
     /** Returns queries that see the whole log, also behind open transactions. */
     public LeaderQueries uncommitted() {
+        return with(request -> request.setIsolation(Isolation.ISOLATION_READ_UNCOMMITTED));
+    }
+
+    /** Returns queries that a deposed leader may answer, which saves a round trip (P30). */
+    LeaderQueries allowingStale() {
+        return with(request -> request.setAllowStale(true));
+    }
+
+    private LeaderQueries with(UnaryOperator<ListOffsetsRequest.Builder> option) {
         return new LeaderQueries(
                 cluster,
-                request ->
-                        listOffsets.apply(
-                                request.toBuilder()
-                                        .setIsolation(Isolation.ISOLATION_READ_UNCOMMITTED)
-                                        .build()),
+                request -> listOffsets.apply(option.apply(request.toBuilder()).build()),
                 timer);
     }
 }

@@ -38,7 +38,7 @@ final class LogViews {
     }
 
     LogViews(LeaderQueries leaders, ClusterView cluster) {
-        this.leaders = leaders;
+        this.leaders = leaders.allowingStale();
         this.cluster = cluster;
     }
 

@@ -65,4 +65,13 @@ final class Failures {
                                 .formatted(log.partition()))
                 .with("leader_epoch", log.leaderEpoch());
     }
+
+    static LogFailure unconfirmedLeader(ReadableLog log) {
+        return LogFailure.of(
+                        LogError.LEADER_UNKNOWN,
+                        ("the end of %s is unknown: neither its replicas nor a controller confirm"
+                                        + " its leader. Try another broker, or start the nodes that are down")
+                                .formatted(log.partition()))
+                .with("leader_epoch", log.leaderEpoch());
+    }
 }

@@ -3,7 +3,6 @@ package io.taffrail.broker.fetch;
 
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
@@ -32,6 +31,7 @@ final class ListOffsetsCall {
 
     private final FetchEnvironment environment;
     private final BooleanSupplier isCancelled;
+    private final LeadershipCheck leaderships;
 
     /**
      * Answers, in the order of the queries. Completed when known, or when this broker can answer.
@@ -49,6 +49,7 @@ final class ListOffsetsCall {
     ListOffsetsCall(FetchEnvironment environment, BooleanSupplier isCancelled) {
         this.environment = environment;
         this.isCancelled = isCancelled;
+        this.leaderships = new LeadershipCheck(environment);
     }
 
     /**
@@ -65,14 +66,14 @@ final class ListOffsetsCall {
                     "queries",
                     "there must be 1 to %d, but there are %d".formatted(MAX_QUERIES, count));
         }
-        boolean mayForward = request.getRouting() != Routing.ROUTING_DIRECT_ONLY;
         OffsetForwarding elsewhere = new OffsetForwarding(environment.forwarding(), request);
         List<CompletableFuture<?>> found = new ArrayList<>();
         for (OffsetQuery asked : request.getQueriesList()) {
-            found.add(look(asked, request.getIsolation(), mayForward, elsewhere));
+            found.add(look(asked, request, elsewhere));
         }
         return all(found)
                 .thenRun(elsewhere::send)
+                .thenRun(leaderships::send)
                 .thenCompose(sent -> all(answers))
                 .thenApplyAsync(done -> answer(), environment.readers())
                 .exceptionallyCompose(
@@ -84,10 +85,8 @@ final class ListOffsetsCall {
     }
 
     private CompletableFuture<?> look(
-            OffsetQuery asked,
-            Isolation isolation,
-            boolean mayForward,
-            OffsetForwarding elsewhere) {
+            OffsetQuery asked, ListOffsetsRequest request, OffsetForwarding elsewhere) {
+        boolean mayForward = request.getRouting() != Routing.ROUTING_DIRECT_ONLY;
         CompletableFuture<Supplier<OffsetResult>> answer = new CompletableFuture<>();
         answers.add(answer);
         try {
@@ -101,7 +100,7 @@ final class ListOffsetsCall {
                                 if (where instanceof PartitionLookup.Elsewhere leader) {
                                     elsewhere.add(leader, asked, answer);
                                 } else if (where instanceof PartitionLookup.Here here) {
-                                    answerHere(lookup, ReadableLog.of(here, isolation), answer);
+                                    answerIfLeading(lookup, here, request, answer);
                                 } else {
                                     refuse(
                                             asked,
@@ -113,6 +112,37 @@ final class ListOffsetsCall {
             refuse(asked, e.failure(), answer);
             return answer;
         }
+    }
+
+    private void answerIfLeading(
+            OffsetLookup lookup,
+            PartitionLookup.Here here,
+            ListOffsetsRequest request,
+            CompletableFuture<Supplier<OffsetResult>> answer) {
+        ReadableLog log = ReadableLog.of(here, request.getIsolation());
+        if (request.getAllowStale() || !lookup.dependsOnEnd()) {
+            answerHere(lookup, log, answer);
+            return;
+        }
+        var unused =
+                leaderships
+                        .add(log)
+                        .thenAccept(
+                                confirmed -> {
+                                    if (confirmed) {
+                                        answerHere(lookup, log, answer);
+                                    } else {
+                                        refuse(
+                                                lookup.asked(),
+                                                Failures.unconfirmedLeader(log),
+                                                answer);
+                                    }
+                                })
+                        .exceptionally(
+                                thrown -> {
+                                    answer.completeExceptionally(thrown);
+                                    return null;
+                                });
     }
 
     private synchronized void answerHere(

@@ -58,6 +58,7 @@ final class OffsetForwarding {
     private ListOffsetsRequest requestOf(List<OffsetQuery> led) {
         return ListOffsetsRequest.newBuilder()
                 .setIsolation(request.getIsolation())
+                .setAllowStale(request.getAllowStale())
                 .addAllQueries(led)
                 .build();
     }

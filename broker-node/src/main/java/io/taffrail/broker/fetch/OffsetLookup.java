@@ -69,6 +69,11 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
         return named(asked).setError(why).build();
     }
 
+    /** Returns whether records that a later leader has appended could change the answer. */
+    boolean dependsOnEnd() {
+        return readsDisk() || asked.getAnchor() == Anchor.ANCHOR_LATEST;
+    }
+
     boolean readsDisk() {
         return asked.hasTimestampMs()
                 || asked.hasOffset()

@@ -234,7 +234,9 @@ public final class Forwarding {
         CompletableFuture<Optional<R>> answer = new CompletableFuture<>();
         GrpcFutures.whenDone(
                 ClientCalls.futureUnaryCall(
-                        ForwardedCalls.marking(peers.channel(address, PeerChannels.Use.CONTROL))
+                        new OwnCalls(
+                                        ForwardedCalls.marking(
+                                                peers.channel(address, PeerChannels.Use.CONTROL)))
                                 .newCall(method, within(atMost)),
                         request),
                 response -> answer.complete(Optional.of(response)),

@@ -20,6 +20,7 @@ import io.taffrail.broker.consume.ConsumeMethod;
 import io.taffrail.broker.consume.Reachability;
 import io.taffrail.broker.coordinator.GroupFigures;
 import io.taffrail.broker.coordinator.GroupService;
+import io.taffrail.broker.fetch.EpochMethod;
 import io.taffrail.broker.fetch.FetchEnvironment;
 import io.taffrail.broker.fetch.FetchMethods;
 import io.taffrail.broker.lifecycle.PeerMethods;
@@ -108,6 +109,7 @@ final class BrokerServices implements AutoCloseable {
         definitions.add(queues.definition(groups.queues()));
         definitions.add(feeds().service());
         definitions.add(progress.service());
+        definitions.add(new EpochMethod(held.replicas()).service());
         definitions.add(
                 new PeerMethods(setting.brokerId(), links.cluster(), links.peers()).service());
     }

@@ -105,6 +105,11 @@ public final class Replicas {
         return replicas.find(topicId, partition);
     }
 
+    /** Returns the newest leader epoch that the replica on this broker was given. */
+    public Optional<Integer> leaderEpoch(TopicId topicId, int partition) {
+        return replica(topicId, partition).map(replica -> replica.entry().leaderEpoch());
+    }
+
     /** Returns the log of a replica, if the replica is here and its log is open. */
     public Optional<PartitionLog> log(TopicId topicId, int partition) {
         return replica(topicId, partition).flatMap(LocalReplica::log);

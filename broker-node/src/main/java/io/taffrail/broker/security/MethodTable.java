@@ -17,6 +17,7 @@ import io.grpc.channelz.v1.ChannelzGrpc;
 import io.grpc.health.v1.HealthGrpc;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
+import io.taffrail.api.internal.v1.EpochServiceGrpc;
 import io.taffrail.api.internal.v1.MetadataServiceGrpc;
 import io.taffrail.api.internal.v1.PeerServiceGrpc;
 import io.taffrail.api.internal.v1.ProgressServiceGrpc;
@@ -292,6 +293,7 @@ final class MethodTable {
         methodsOf(
                         ControllerServiceGrpc.getServiceDescriptor(),
                         CoordinatorServiceGrpc.getServiceDescriptor(),
+                        EpochServiceGrpc.getServiceDescriptor(),
                         MetadataServiceGrpc.getServiceDescriptor(),
                         PeerServiceGrpc.getServiceDescriptor(),
                         ProgressServiceGrpc.getServiceDescriptor(),

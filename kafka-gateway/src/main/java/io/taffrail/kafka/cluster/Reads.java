@@ -208,7 +208,9 @@ public final class Reads implements AutoCloseable {
             return completedFuture(null);
         }
         ListOffsetsRequest.Builder request =
-                ListOffsetsRequest.newBuilder().setIsolation(asked.get(0).wish.isolation);
+                ListOffsetsRequest.newBuilder()
+                        .setIsolation(asked.get(0).wish.isolation)
+                        .setAllowStale(true); // a fetch must not depend on other brokers (P30)
         for (ReadSlot slot : asked) {
             request.addQueries(
                     OffsetQuery.newBuilder()
