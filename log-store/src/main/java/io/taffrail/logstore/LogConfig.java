@@ -172,10 +172,6 @@ public record LogConfig(
                 });
     }
 
-    public LogConfig withMinCompactionLag(Duration value) {
-        return with(draft -> draft.minCompactionLag = value);
-    }
-
     public LogConfig withMaxMessageBytes(int value) {
         return with(draft -> draft.maxMessageBytes = value);
     }
