@@ -128,6 +128,7 @@ class KubernetesIT {
                                 "taffrail produce orders --message \"$(printf 'K\\303\\266ln')\"; taffrail consume orders --until-end"))
                 .contains("Köln");
         assertThat(terminal.kubectl("logs taffrail-0")).doesNotContain("WARNING:", "[aot]");
+        assertThat(terminal.run("taffrail version")).contains("taffrail " + Images.VERSION);
         readFromOutside();
         applyFromValues();
         CheckerPod checker = CheckerPod.start(terminal, "routine", Trust.NONE);
