@@ -15,6 +15,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Segments of a log, with the producer snapshot at the beginning of each, and a record of which
@@ -350,6 +352,27 @@ final class LogSegments {
         replaced.add(first, replacement);
         current = List.copyOf(replaced);
         return Optional.of(replacement);
+    }
+
+    /**
+     * Deletes the snapshots below {@code endOffset} at which no segment begins, because compaction
+     * has merged it. Keeps the newest one, because later ones may not be durable.
+     *
+     * @param endOffset at most the end of the last round of fsync, so that no round needs the files
+     */
+    void deleteMergedSnapshots(long endOffset) throws IOException {
+        Set<Long> bases = current.stream().map(Segment::baseOffset).collect(Collectors.toSet());
+        try {
+            List<ProducerSnapshot> all =
+                    ProducerSnapshot.list(context.files(), context.directory());
+            for (int i = 0; i + 1 < all.size() && all.get(i + 1).offset() < endOffset; i++) {
+                if (!bases.contains(all.get(i).offset())) {
+                    context.files().delete(all.get(i).path());
+                }
+            }
+        } catch (TooManyOpenFilesException e) {
+            // The next call deletes them.
+        }
     }
 
     // Closing

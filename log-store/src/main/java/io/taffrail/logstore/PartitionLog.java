@@ -1056,6 +1056,8 @@ public final class PartitionLog implements AutoCloseable {
                 () -> {
                     requireGeneration(generation);
                     claims.raiseCompactedEnd(endOffset);
+                    segments.deleteMergedSnapshots(
+                            Math.min(endOffset, durability.rounds().durableEndOffset()));
                 });
     }
 

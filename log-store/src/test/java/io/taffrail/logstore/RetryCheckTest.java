@@ -133,6 +133,27 @@ class RetryCheckTest {
     }
 
     @Test
+    void compactionLeavesFewSnapshotsAndTheyKnowTheProducers() throws IOException {
+        log.reconfigure(log.config().withCompaction(Duration.ZERO));
+        send(batch(7, 0, 0, "k=1"));
+        for (int pass = 0; pass < 30; pass++) {
+            send(batch("k=" + "x".repeat(3000)));
+            log.flush();
+            log.advanceHighWatermark(log.logEndOffset());
+            new LogCompactor(log, 1 << 16).run(System.currentTimeMillis(), 0);
+        }
+        log.close();
+        try (Stream<Path> files = Files.list(log.directory())) {
+            assertThat(files.filter(file -> file.toString().endsWith(".producers")))
+                    .hasSizeLessThan(8);
+        }
+
+        open();
+        assertThat(send(batch(7, 0, 0, "k=1"), batch(7, 0, 1, "k=2")))
+                .containsExactly(DUPLICATE, APPENDED);
+    }
+
+    @Test
     void comparesWithCompactedRecords() throws IOException {
         log.reconfigure(log.config().withCompaction(Duration.ZERO));
         send(batch(7, 0, 0, "k=1", "j=1"), batch("k=2"));
