@@ -15,6 +15,8 @@ import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Consumer;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.PartitionRef;
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
@@ -228,6 +230,9 @@ class LongRunIT {
             }
         } while (Instant.now().isBefore(middle));
 
+        for (ClusterNode node : cluster.nodes()) {
+            fillTailBuffer(node.id());
+        }
         Usage usage = new Usage();
         do {
             for (Fault fault :
@@ -237,6 +242,21 @@ class LongRunIT {
             }
         } while (Instant.now().isBefore(middle.plus(half)));
         return usage;
+    }
+
+    /**
+     * Fills a node's ring of recent appends, which takes its 8 MiB on first use. At this run's low
+     * rate, that would look like a leak for ten minutes.
+     */
+    private void fillTailBuffer(int node) {
+        String name = "filler-" + node;
+        admin().createTopic(FaultyCluster.topic(name, 1, node)).join();
+        try (Producer producer = observer.through(node).newProducer()) {
+            for (int i = 0; i < 150; i++) {
+                producer.send(ProducerRecord.of(name, new byte[60_000])).join();
+            }
+        }
+        admin().deleteTopic(name).join();
     }
 
     private List<Fault> faults(List<Fault> ofNodes) {

@@ -13,6 +13,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /** Samples of the resources that nodes use, to find leaks. */
@@ -31,9 +32,10 @@ final class Usage {
             add("heap" + ofNode, 8 * MIB, NodeFigures.afterCollection(process).heapBytes());
             add("threads" + ofNode, 12, (long) process.metric("jvm_threads_live_threads"));
             add("open files" + ofNode, 60, (long) process.metric("process_files_open_files"));
-            add("disk" + ofNode, 16 * MIB, bytes(node.data().toFile()));
+            add("disk" + ofNode, 16 * MIB, sum(node.data().toFile(), File::length));
+            add("files" + ofNode, 100, sum(node.data().toFile(), file -> 1));
         }
-        add("object store", MIB, bytes(store.toFile()));
+        add("object store", MIB, sum(store.toFile(), File::length));
     }
 
     private void add(String name, long noise, long value) {
@@ -43,9 +45,11 @@ final class Usage {
     /**
      * Uses {@link File}, because that takes a file which has just been deleted for an empty one.
      */
-    private static long bytes(File file) {
+    private static long sum(File file, ToLongFunction<File> measure) {
         File[] children = file.listFiles();
-        return children == null ? file.length() : Stream.of(children).mapToLong(Usage::bytes).sum();
+        return children == null
+                ? measure.applyAsLong(file)
+                : Stream.of(children).mapToLong(child -> sum(child, measure)).sum();
     }
 
     /**
