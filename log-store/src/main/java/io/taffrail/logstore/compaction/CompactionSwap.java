@@ -47,17 +47,7 @@ public record CompactionSwap(
 
     /**
      * Replaces the originals, which must be retired. This is the second step. Durable when it
-     * returns.
-     */
-    public Segment carryOut() throws IOException {
-        try (Directory directory = context.files().openDirectory(context.directory())) {
-            return carryOut(directory);
-        }
-    }
-
-    /**
-     * Replaces the originals like {@link #carryOut()}, but needs no further file descriptor,
-     * because a swap cannot stop halfway.
+     * returns. Needs no further file descriptor, because a swap cannot stop halfway.
      *
      * @param directory directory of the log
      */
